@@ -9,7 +9,7 @@ import { declareFlags } from '../config/declare-flags.js';
 import { describeMode, describeOrder, describePhases, describeWorkers } from '../config/describe-load.js';
 import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
-import { redactPlan, redactWrittenCommand, withWrittenCommand } from '../config/redact-plan.js';
+import { redactedCommands, redactPlan, withWrittenCommand } from '../config/redact-plan.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { prepareTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
@@ -97,8 +97,8 @@ function planLines(plan: BenchPlan): string[] {
         ? []
         : [`${keyPrefix}${cleanUp === true ? ', deleted after the run' : ''}`]),
     ],
-    ['setup', ...commandTexts(setup)],
-    ['teardown', ...commandTexts(teardown)],
+    ['setup', ...redactedCommands(setup ?? [])],
+    ['teardown', ...redactedCommands(teardown ?? [])],
     ['random', `${plan.randomAlgorithm}, seed ${plan.randomSeed.join(',')}`],
     ['faults', ...faults.map(({ atMs, label }) => `at ${formatDurationMs(atMs)}: ${label}`)],
     [
@@ -114,10 +114,6 @@ function planLines(plan: BenchPlan): string[] {
   return rows.flatMap(([name, ...texts]) =>
     texts.map((text, index) => `${(index === 0 ? name : '').padEnd(12)} ${text}`),
   );
-}
-
-function commandTexts(commands: BenchPlan['setup'] = []): string[] {
-  return commands.map(({ written = '' }) => redactWrittenCommand(written));
 }
 
 function describeStore({ cluster, endpoints, store }: BenchPlan): string {

@@ -15,7 +15,7 @@ import type { LoadMode } from '../workload/schedule/index.js';
 import type { PlannedTrace } from '../workload/trace/trace.js';
 import { readFlags, readLayer } from './config-layer.js';
 import type { Driver } from './driver.js';
-import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
+import { type DefaultedSetting, defaultFlags, type GivenSettings, givenSettings, runFlags } from './flags.js';
 import { faultContext, type PlannedCluster, readCluster, readLaunch } from './plan-cluster.js';
 import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
 import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
@@ -40,7 +40,7 @@ import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddre
 
 export type { PlannedCluster };
 
-export interface BenchPlan extends PlannedData, PlannedConnections {
+export interface BenchPlan extends PlannedData, PlannedConnections, GivenSettings {
   driver: string;
   concurrentWorkers: number;
   /** The total number of load threads across all agents. */
@@ -92,10 +92,6 @@ export interface BenchPlan extends PlannedData, PlannedConnections {
   /** Undefined unless the run is verified. */
   verify: PlannedVerification | undefined;
   driverOptions: Record<string, unknown>;
-  /** The user's name for this run. */
-  name?: string | undefined;
-  tags?: readonly string[] | undefined;
-  note?: string | undefined;
   /**
    * A trace that supplies the operations, keys, sizes and start times instead of the generators and the
    * schedule.
@@ -177,9 +173,7 @@ export function resolveStorePlan(
     workload: settings.workload,
     verify: undefined,
     driverOptions: mergedOptions(driver, address.settings, readDriverOptions(settings, driver, problems)),
-    name: settings.name,
-    tags: settings.tags,
-    note: settings.note,
+    ...givenSettings(settings),
   };
   plan.preload = readPreload(settings, plan, driver, problems);
   for (const path of ['setup', 'teardown'] as const) {

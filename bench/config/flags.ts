@@ -1,6 +1,6 @@
 // Declares each flag of `rkv bench run` once. Types, help, parsing, defaults and configuration aliases are
-// derived from this table, and other `bench` commands share it. A new flag needs an entry here and a setting
-// in bench/config/schema.ts.
+// derived from this table, and other `bench` commands share it. A new flag needs an entry here, in schema.ts,
+// in recorded-settings.ts and in results/schema.ts, and the compiler names each one that is missing.
 import { readNumber } from '../../platform/numbers.js';
 import { endpointsOf } from './endpoint-list.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
@@ -31,6 +31,8 @@ export interface Flag {
   read?: (text: string, refuse: (message: string) => void) => unknown;
   /** The configuration key, if it differs from the flag name. Null if the flag has no key. */
   key?: SettingPath | null;
+  /** Copies the setting to the plan under its configuration key. Other settings are planned in bench-plan.ts. */
+  asGiven?: true;
   group: keyof typeof groups;
   /** Shows the flag in `--help`. Other flags appear only in `--help-all`. */
   common?: true;
@@ -376,16 +378,18 @@ export const runFlags = {
   },
   name: {
     type: 'text',
+    asGiven: true,
     group: 'results',
     help: 'Run name, used in its folder, charts and rkv bench runs; runs with the same name form a history',
   },
   tag: {
     type: 'list',
     key: 'tags',
+    asGiven: true,
     group: 'results',
     help: 'Tag to find the run by, such as redis-7 or ci; may be repeated',
   },
-  note: { type: 'text', group: 'results', help: 'Free-form note, stored in results.json' },
+  note: { type: 'text', asGiven: true, group: 'results', help: 'Free-form note, stored in results.json' },
   reportInterval: {
     type: 'text',
     group: 'results',
@@ -493,7 +497,15 @@ export type DefaultedSetting = Extract<
   keyof BenchConfig
 >;
 
-const flags: Readonly<Record<FlagName, Flag>> = runFlags;
+/** The settings that go into the plan unchanged. */
+export type GivenSettings = Pick<
+  BenchConfig,
+  { [Name in SettingFlag]: Table[Name] extends { asGiven: true } ? Setting<Name> : never }[SettingFlag]
+>;
+
+// If this does not compile, the error names a flag that needs a key in schema.ts.
+const flags: Readonly<Record<FlagName, Flag>> &
+  Record<Exclude<SettingFlag, keyof BenchConfigInput>, 'needs a key'> = runFlags;
 export const flagNames = Object.keys(runFlags) as FlagName[];
 export const settingFlags = flagNames.filter((name): name is SettingFlag => flags[name].key !== null);
 
@@ -529,6 +541,12 @@ export function readFlag(name: SettingFlag, given: unknown, refuse: (message: st
   if (read !== undefined) return read(given, refuse);
   if (type === 'json' && /^\s*[[{]/.test(given)) return parsedJson(given, refuse);
   return given;
+}
+
+/** Settings that are not given are undefined, so that they do not change the plan hash that `--resume` uses. */
+export function givenSettings(config: BenchConfig): GivenSettings {
+  const keys = settingFlags.filter((name) => flags[name].asGiven).map(settingOf);
+  return Object.fromEntries(keys.map((key) => [key, config[key as keyof BenchConfig]]));
 }
 
 /** Returns every default as if it had been given on the command line. */

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
 import { resolveBenchPlan } from './bench-plan.js';
-import { configOf, redactOutcome } from './redact-plan.js';
+import { configOf } from './recorded-settings.js';
+import { redactOutcome } from './redact-plan.js';
 
 const secret = 'Xy7_secret-4711';
 

@@ -1,59 +1,12 @@
-// Converts a plan to the configuration stored in result files, redacting credentials in options, headers,
-// paths and commands.
+// Redacts the credentials in the options, headers, paths and commands of a plan, before it is stored or printed.
 
 import { redactCommand, redactedMarker, redactText } from '../../platform/redact.js';
-import type { Results } from '../../results/schema.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
 import { commandText } from '../workload/custom-commands/command-template.js';
-import type { PlannedTrace } from '../workload/trace/trace.js';
 import type { BenchPlan } from './bench-plan.js';
 import type { PlannedCommand } from './plan-operations.js';
 import { redactOptions } from './secret-options.js';
-
-/** Returns the effective configuration for results.json. */
-export function configOf(plan: BenchPlan): Results['config'] {
-  const { mode, operationsMax } = plan;
-  return {
-    driver: plan.driver,
-    mode: mode.kind,
-    schedule: mode.kind === 'rate' ? mode.schedule : null,
-    thinkTime: mode.kind === 'max' ? mode.thinkTime : null,
-    ...(mode.kind === 'max' && mode.rampUpMs !== undefined ? { rampUpSeconds: mode.rampUpMs / 1000 } : {}),
-    warmUpSeconds: plan.warmUpMs / 1000,
-    coolDownSeconds: plan.coolDownMs / 1000,
-    operationsMax: Number.isFinite(operationsMax) ? operationsMax : null,
-    timeoutMs: plan.timeoutMs,
-    retries: plan.retries,
-    concurrentWorkers: plan.concurrentWorkers,
-    threads: plan.threads,
-    connections: String(plan.connectionsPerServer ?? plan.connections),
-    busyPoll: plan.busyPoll,
-    operations: plan.operations.map(withWrittenCommand),
-    ...(plan.outcomes === undefined ? {} : { outcomes: plan.outcomes }),
-    ...(plan.order === 'random' ? {} : { order: plan.order }),
-    ...(plan.trace === undefined ? {} : { trace: traceFacts(plan.trace) }),
-    ...(plan.workload === undefined ? {} : { workload: plan.workload }),
-    ...(plan.preload === undefined ? {} : { preload: withWrittenCommand(plan.preload) }),
-    ...(plan.setup === undefined
-      ? {}
-      : { setup: plan.setup.map(({ written = '' }) => redactWrittenCommand(written)) }),
-    ...(plan.teardown === undefined
-      ? {}
-      : { teardown: plan.teardown.map(({ written = '' }) => redactWrittenCommand(written)) }),
-    keyGenerator: plan.keyGenerator,
-    ...(plan.keyPrefix === undefined ? {} : { keyPrefix: plan.keyPrefix }),
-    ...(plan.ttlMs === undefined ? {} : { ttlMs: plan.ttlMs }),
-    valueGenerator: plan.valueGenerator,
-    randomAlgorithm: plan.randomAlgorithm,
-    randomSeed: plan.randomSeed,
-    reportIntervalSeconds: plan.reportIntervalMs / 1000,
-    ...(plan.cluster === undefined ? {} : { cluster: { ...plan.cluster } }),
-    ...(plan.faults.length === 0 ? {} : { faults: plan.faults.map((fault) => ({ ...redactFault(fault) })) }),
-    ...(plan.verify === undefined ? {} : { verify: { ...plan.verify, expect: [...plan.verify.expect] } }),
-    driverOptions: redactStrings(redactOptions(plan.driverOptions)) as Record<string, unknown>,
-  };
-}
 
 /** The plan as `bench check --json` prints it. */
 export function redactPlan(plan: BenchPlan): object {
@@ -77,7 +30,7 @@ export function redactPlan(plan: BenchPlan): object {
     agents: redactStrings(plan.agents),
     serverMetrics: redactStrings(plan.serverMetrics),
     sinks: plan.sinks.map((sink) => ('url' in sink ? redactStrings(sink) : sink)),
-    driverOptions: redactStrings(redactOptions(plan.driverOptions)),
+    driverOptions: redactOptions(plan.driverOptions),
   };
 }
 
@@ -105,6 +58,10 @@ export function redactWrittenCommand(written: WrittenCommand): string {
   return redactCommand(commandText(written).split(' ')).join(' ');
 }
 
+export function redactedCommands(commands: readonly PlannedCommand[]): string[] {
+  return commands.map(({ written = '' }) => redactWrittenCommand(written));
+}
+
 /** Redacts a fault's command and message before they are stored or printed. */
 export function redactOutcome(outcome: FaultOutcome): FaultOutcome {
   const { fault, message } = outcome;
@@ -116,7 +73,7 @@ export function redactOutcome(outcome: FaultOutcome): FaultOutcome {
 }
 
 /** A fault's command may contain a password, and its default label repeats the command. */
-function redactFault(fault: PlannedFault): PlannedFault {
+export function redactFault(fault: PlannedFault): PlannedFault {
   const label = redactText(fault.label);
   if (fault.kind !== 'command') return { ...fault, label };
   const { command, undo } = fault;
@@ -134,21 +91,4 @@ function redactStrings(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(redactStrings);
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, redactStrings(one)]));
-}
-
-function traceFacts({
-  file,
-  sha256,
-  speed,
-  entries,
-  preload,
-}: PlannedTrace): NonNullable<Results['config']['trace']> {
-  return {
-    file,
-    sha256,
-    speed,
-    operations: entries.count,
-    spanSeconds: entries.offsetUs.at(-1)! / 1e6,
-    ...(preload && { preloaded: preload.count }),
-  };
 }

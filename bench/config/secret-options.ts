@@ -1,5 +1,5 @@
 // Redacts a driver's options before they go into results.json, because results are shared and archived.
-import { isSecretName, redactedMarker } from '../../platform/redact.js';
+import { isSecretName, redactedMarker, redactText } from '../../platform/redact.js';
 
 type Options = Record<string, unknown>;
 
@@ -14,6 +14,7 @@ export function redactOptions(options: Options): Options {
 }
 
 function redactValue(value: unknown): unknown {
+  if (typeof value === 'string') return redactText(value);
   if (Array.isArray(value)) return value.map(redactValue);
   return isOptions(value) ? redactOptions(value) : value;
 }

@@ -2,25 +2,12 @@
 // regardless of the store and its speed.
 import { createHash } from 'node:crypto';
 import type { BenchPlan } from './bench-plan.js';
+import { recordedSettings } from './recorded-settings.js';
 
 /** Returns a hexadecimal SHA-256. `fileDigests` maps each file that a generator reads to its digest. */
 export function workloadHash(plan: BenchPlan, fileDigests: Readonly<Record<string, string>>): string {
-  const deciding = {
-    // Think times and outcome rules do not change which operations are generated.
-    operations: plan.operations.map(({ thinkTime: _, outcomes: __, ...operation }) => operation),
-    order: plan.order === 'random' ? undefined : plan.order,
-    keyGenerator: plan.keyGenerator,
-    keyPrefix: plan.keyPrefix,
-    ttlMs: plan.ttlMs,
-    valueGenerator: plan.valueGenerator,
-    valueGeneratorSourceSize: plan.valueGeneratorSourceSize ?? null,
-    randomAlgorithm: plan.randomAlgorithm,
-    randomSeed: plan.randomSeed,
-    concurrentWorkers: plan.concurrentWorkers,
-    preload: plan.preload,
-    files: Object.values(fileDigests),
-    trace: plan.trace?.sha256,
-  };
+  const deciding = { files: Object.values(fileDigests) };
+  for (const [, { hashed }] of recordedSettings) Object.assign(deciding, hashed?.(plan));
   return createHash('sha256').update(canonical(deciding)).digest('hex');
 }
 

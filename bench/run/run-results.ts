@@ -15,7 +15,8 @@ import type {
 } from '../../results/schema.js';
 import { formatEndpoint } from '../../results/text/formats.js';
 import { type BenchPlan, startsStore } from '../config/bench-plan.js';
-import { configOf, redactOutcome } from '../config/redact-plan.js';
+import { configOf } from '../config/recorded-settings.js';
+import { redactOutcome } from '../config/redact-plan.js';
 import { explainsSilence, faultAnnotations } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import { faultReports } from '../faults/measure-faults.js';

@@ -5,9 +5,10 @@ import { ConfigurationError, type ConfigurationProblem } from '../../../platform
 import { formatCount } from '../../../results/text/formats.js';
 import { type BenchPlan, driverNameOf } from '../../config/bench-plan.js';
 import { readFlags } from '../../config/config-layer.js';
-import { type BenchFlags, modeFlags } from '../../config/flags.js';
+import { type BenchFlags, flagText, modeFlags } from '../../config/flags.js';
 import { loadConfig } from '../../config/load-config.js';
-import { askedOf, type PlannedStep } from '../../config/plan-operations.js';
+import { askedOf } from '../../config/plan-operations.js';
+import { stepsInput } from '../../config/replayed-input.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
 import { headerBytes } from '../../verify/index.js';
@@ -159,7 +160,7 @@ function readSpeed(given: TraceFlags, isRecorded: boolean): number {
   const problems: ConfigurationProblem[] = loadFlags
     .filter((flag) => given[flag] !== undefined)
     .map((flag) => ({
-      path: `--${dashed(flag)}`,
+      path: flagText(flag),
       message: `cannot be combined with a trace, which determines the operations and their timing; remove the flag${otherWay}`,
     }));
   const speed = Number(given.speed ?? '1');
@@ -187,13 +188,4 @@ function scheduleOf({ count, offsetUs }: Trace, speed: number): OpenSchedule {
     atLimit: 'queue',
     lateAfterMs: 100,
   };
-}
-
-function dashed(flag: string): string {
-  return flag.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-}
-
-/** Converts planned steps back to configuration syntax. */
-export function stepsInput(steps: readonly PlannedStep[]): (string | { wait: string })[] {
-  return steps.map((step) => ('waitMs' in step ? { wait: `${step.waitMs}ms` } : step.operation));
 }

@@ -3,7 +3,8 @@ import { sampleResults } from '../../../charts/testing/samples.js';
 import type { Results } from '../../../results/schema.js';
 import { renderReport } from '../../report/terminal/console-report.js';
 import { prepareTrace } from './prepare-trace.js';
-import { prepareReplay, replayNotes } from './replay-command.js';
+import { prepareReplay } from './replay-command.js';
+import { replayNotes } from './replayed-settings.js';
 
 const sample = sampleResults();
 const { cluster: _, ...config } = sample.config;

@@ -5,24 +5,19 @@
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
-import { redactedMarker } from '../../../platform/redact.js';
-import { oneLine } from '../../../results/format.js';
 import { readResults } from '../../../results/read-run.js';
 import type { Results } from '../../../results/schema.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import { declareFlags } from '../../config/declare-flags.js';
-import { type BenchFlags, modeFlags, type RunArguments } from '../../config/flags.js';
-import { driverOfStore } from '../../config/plan-store.js';
-import type { BenchConfigInput } from '../../config/schema.js';
-import { keptOptions } from '../../config/secret-options.js';
-import { withoutAddress } from '../../config/store-options.js';
-import { driverOfUrl } from '../../config/store-url.js';
+import { modeFlags, type RunArguments } from '../../config/flags.js';
+import { resolveSpans } from '../../config/plan-schedule.js';
 import { workloadHash } from '../../config/workload-hash.js';
 import { traceFileName } from '../../report/files/index.js';
-import { endpointFlags } from '../../report/terminal/console-report.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import { withLead } from '../../workload/schedule/index.js';
 import { runPrepared } from '../run-command.js';
-import { prepareTrace, stepsInput } from './prepare-trace.js';
+import { prepareTrace } from './prepare-trace.js';
+import { replayedSettings, replayNotes } from './replayed-settings.js';
 
 interface ReplayArguments extends RunArguments {
   folder?: string | undefined;
@@ -104,7 +99,7 @@ async function prepare(given: ReplayArguments): Promise<PreparedRun> {
     const file = join(folder!, traceFileName);
     const prepared = await prepareTrace(
       { ...flags, trace: file, speed },
-      { settings: settingsOf(results, given), ...spansOf(results) },
+      { settings: replayedSettings(results, given).settings, ...spansOf(results) },
     );
     return { ...prepared, notes: [...prepared.notes, ...replayNotes(results, given)] };
   }
@@ -133,26 +128,17 @@ export async function prepareReplay(results: Results, given: RunArguments): Prom
     throw new ConfigurationError(
       `this run replayed a trace, so its operations cannot be generated from the seed; use --trace ${config.trace.file}`,
     );
-  const prepared = await prepareRun(undefined, given, configOf(results, given));
-  const plan: BenchPlan = {
-    ...prepared.plan,
-    mode:
-      config.mode === 'rate' && config.schedule
-        ? { kind: 'rate', schedule: config.schedule }
-        : {
-            kind: 'max',
-            thinkTime: config.thinkTime ?? null,
-            ...(config.rampUpSeconds === undefined ? {} : { rampUpMs: config.rampUpSeconds * 1000 }),
-          },
-    ...spansOf(results),
-    ...(given.warmUp === undefined ? {} : { warmUpMs: prepared.plan.warmUpMs }),
-    ...(given.coolDown === undefined ? {} : { coolDownMs: prepared.plan.coolDownMs }),
-    operationsMax:
-      given.maxOperations === undefined
-        ? (config.operationsMax ?? Number.POSITIVE_INFINITY)
-        : prepared.plan.operationsMax,
-    workload: config.workload,
-  };
+  const { settings, load } = replayedSettings(results, given);
+  const prepared = await prepareRun(undefined, given, { ...settings, ...load });
+  const plan: BenchPlan = { ...prepared.plan, workload: config.workload };
+  if (config.schedule) {
+    const profile = withLead({ ...config.schedule.profile, lead: [] }, plan.warmUpMs / 1000);
+    plan.mode = { kind: 'rate', schedule: { ...config.schedule, profile } };
+  }
+  // The automatic warm-up is not recorded, but the phases that go with it are.
+  const automatic = resolveSpans({}, true);
+  const hasItsPhases = plan.warmUpMs === automatic.warmUpMs && plan.durationMs === automatic.durationMs;
+  if (hasItsPhases && plan.cluster !== undefined && plan.faults.length === 0) plan.warmsUntilSteady = true;
   const notes = [...prepared.notes, ...replayNotes(results, given)];
   if (plan.mode.kind === 'max') {
     const canRecord = plan.operations.every(({ command }) => command === undefined);
@@ -168,121 +154,4 @@ export async function prepareReplay(results: Results, given: RunArguments): Prom
     );
   }
   return { ...prepared, plan, notes };
-}
-
-function configOf(results: Results, flags: BenchFlags): BenchConfigInput {
-  const { config } = results;
-  return {
-    ...settingsOf(results, flags),
-    operations: config.operations.map(({ steps, thinkTime, ...one }) => ({
-      ...one,
-      ...(thinkTime === undefined ? {} : { thinkTime: thinkTimeText(thinkTime) }),
-      ...(steps === undefined ? {} : { steps: stepsInput(steps) }),
-    })) as NonNullable<BenchConfigInput['operations']>,
-    ...(config.order === undefined ? {} : { order: config.order }),
-  };
-}
-
-/**
- * Returns the run's settings except its operations and their timing. Driver options are kept only for the
- * same driver.
- */
-function settingsOf(results: Results, flags: BenchFlags): BenchConfigInput {
-  const { config, store } = results;
-  // The user must name the store. Starting the command from results.json would let a result file run any
-  // program, and the driver's default endpoint may hold real data.
-  if (store?.command !== undefined && (flags.store ?? flags.endpoint ?? flags.driver) === undefined)
-    throw new ConfigurationError(
-      `this run used a store that rkv started; add ${oneLine(endpointFlags(results), 1000)}, or name another store`,
-    );
-  const driver = driverOf(config, flags);
-  const { kept } = keptOptions(config.driverOptions);
-  const driverOptions = driverOfUrls(flags) === undefined ? kept : withoutAddress(kept);
-  return {
-    driver: config.driver,
-    ...(driver === config.driver ? { driverOptions } : {}),
-    concurrentWorkers: config.concurrentWorkers,
-    threads: config.threads,
-    ...(config.connections === 'per-worker' ? { connections: config.connections } : {}),
-    ...(driver === config.driver && Number(config.connections) > 1
-      ? { connections: Number(config.connections) }
-      : {}),
-    keyGenerator: config.keyGenerator,
-    ...(config.outcomes === undefined ? {} : { outcomes: config.outcomes }),
-    ...(config.keyPrefix === undefined ? {} : { keyPrefix: config.keyPrefix }),
-    ...(config.ttlMs === undefined ? {} : { ttl: `${config.ttlMs}ms` }),
-    valueGenerator: config.valueGenerator,
-    randomAlgorithm: config.randomAlgorithm,
-    randomSeed: config.randomSeed,
-    reportInterval: `${config.reportIntervalSeconds * 1000}ms`,
-    ...(config.timeoutMs === undefined ? {} : { timeout: `${config.timeoutMs}ms` }),
-    ...(config.preload === undefined ? {} : { preload: config.preload }),
-  };
-}
-
-function driverOf(config: Results['config'], flags: BenchFlags): string {
-  return flags.driver ?? driverOfUrls(flags) ?? config.driver;
-}
-
-function driverOfUrls({ endpoint = [], store }: BenchFlags): string | undefined {
-  if (store !== undefined) return driverOfStore([store].flat()[0] ?? '');
-  return driverOfUrl([endpoint].flat()[0] ?? '');
-}
-
-/** Warns about the parts of the original run that a replay does not repeat. */
-export function replayNotes(results: Results, flags: BenchFlags): string[] {
-  return [
-    ...otherStore(results, flags),
-    ...missingSecrets(results, flags),
-    ...changedCommands(results),
-    ...leftOutSteps(results, flags),
-  ];
-}
-
-/** Setup, teardown and clean-up may delete data, so a replay repeats them only on request. */
-function leftOutSteps({ config, cleanUp }: Results, flags: BenchFlags): string[] {
-  const left = [
-    ...(config.setup !== undefined && flags.setup === undefined ? ['--setup'] : []),
-    ...(config.teardown !== undefined && flags.teardown === undefined ? ['--teardown'] : []),
-    ...(cleanUp !== undefined && flags.cleanUp === undefined ? ['--clean-up'] : []),
-  ];
-  return left.length === 0
-    ? []
-    : [`This replay does not repeat the run's ${left.join(', ')}; add what you need.`];
-}
-
-function otherStore(
-  results: Results,
-  { driver = results.config.driver, endpoint, store }: BenchFlags,
-): string[] {
-  const flags = endpointFlags(results);
-  if (flags === '' || (endpoint ?? store) !== undefined || driver !== results.config.driver) return [];
-  return [
-    `This replay uses the driver's default endpoint. To use the store of the original run, add ${flags}.`,
-  ];
-}
-
-function changedCommands({ config }: Results): string[] {
-  const changed = config.operations.filter((one) => JSON.stringify(one).includes(redactedMarker));
-  if (changed.length === 0) return [];
-  return [
-    `Secrets are redacted in results.json: ${changed.map(({ name }) => name).join(', ')} will send "${redactedMarker}" in their place. To send them, use bench run with the same configuration.`,
-  ];
-}
-
-function missingSecrets({ config }: Results, flags: BenchFlags): string[] {
-  const hasLogin = driverOfUrls(flags) !== undefined || flags.passwordFile !== undefined;
-  const missing = keptOptions(config.driverOptions).missing.filter(
-    (name) =>
-      !(hasLogin && name === 'password') &&
-      !(driverOfUrls(flags) !== undefined && name === 'sentinel.password'),
-  );
-  if (missing.length === 0 || driverOf(config, flags) !== config.driver) return [];
-  return [
-    `Secrets are redacted in results.json: set ${missing.join(', ')} of the driver's options in its environment, or use --trace with --config.`,
-  ];
-}
-
-function thinkTimeText({ kind, meanMs }: NonNullable<Results['config']['thinkTime']>) {
-  return kind === 'constant' ? `${meanMs}ms` : { exponential: `${meanMs}ms` };
 }

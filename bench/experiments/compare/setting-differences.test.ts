@@ -60,3 +60,29 @@ test('the order of the seeds within a side does not matter', () => {
   const [one, two] = [run(), run({ randomSeed: [7, 7, 7], workloadHash: 'b' })];
   expect(settingDifferences([one, two], [two, one])).toEqual([]);
 });
+
+type Store = NonNullable<Results['store']>;
+const redis: Store = {
+  label: 'redis',
+  product: 'Redis',
+  version: '7.0',
+  settings: { persistence: 'off' },
+  started: true,
+  command: ['/bin/redis-server'],
+  pinning: null,
+};
+
+test.each<[Partial<Store>, string[]]>([
+  [{ label: 'other' }, []],
+  [
+    { command: ['/bin/redis-server', '--appendonly', 'yes'], settings: { persistence: 'AOF' } },
+    ['store arguments (none and --appendonly yes)'],
+  ],
+  [{ command: undefined, settings: { persistence: 'AOF' } }, ['store persistence (off and AOF)']],
+  [{ version: '8.0', command: ['/new/redis-server'] }, ['store version (Redis 7.0 and Redis 8.0)']],
+  [{ command: ['/new/redis-server'] }, ['store program (/bin/redis-server and /new/redis-server)']],
+  [{ product: null, version: null, settings: {} }, []],
+])('a store that differs by %j is listed once', (changes, expected) => {
+  const [a, b] = [redis, { ...redis, ...changes }].map((store) => [{ ...run(), store }]);
+  expect(settingDifferences(a!, b!)).toEqual(expected);
+});

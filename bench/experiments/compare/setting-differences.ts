@@ -1,94 +1,64 @@
 // Lists the effective settings in which two sides differ. It reads them from results.json, which records defaults too, so it
 // also finds differences that nobody asked for, such as two drivers that open different numbers of connections.
 import type { Results } from '../../../results/schema.js';
-import { describeMode } from '../../config/describe-load.js';
-import { describeSpec, type GeneratorSpec } from '../../workload/generators/index.js';
-
-type Config = Results['config'];
+import { recordedSettings, withUnit } from '../../config/recorded-settings.js';
 
 interface Setting {
   readonly name: string;
   /** Returns the value to compare, or undefined if the run is too old to have recorded it. */
   value(results: Results): unknown;
   /** Formats the value for display. If this method is missing, only primitive values are shown. */
-  text?(config: Config): string;
+  text?(config: Results['config']): string;
 }
 
-/** The settings that `workloadHash` covers. */
-const workloadSettings: readonly Setting[] = [
-  {
-    name: 'operations',
-    value: ({ config }) => [config.operations, config.order],
-    text: ({ operations }) => operations.map(({ name, weight }) => `${name} ${weight}`).join(' / '),
-  },
-  {
-    name: 'key generator',
-    value: (run) => run.config.keyGenerator,
-    text: (one) => specText(one.keyGenerator),
-  },
-  {
-    name: 'value generator',
-    value: (run) => run.config.valueGenerator,
-    text: (one) => specText(one.valueGenerator),
-  },
-  { name: 'key prefix', value: ({ config }) => config.keyPrefix ?? 'none' },
-  { name: 'TTL', value: ({ config }) => (config.ttlMs === undefined ? 'none' : `${config.ttlMs} ms`) },
-  { name: 'preloaded records', value: ({ config }) => config.preload ?? null },
-  {
-    name: 'rate',
-    // `lead` is the part of a rate profile that runs during the warm-up, so it is not compared.
-    value: ({ config: { schedule, thinkTime } }) => [
-      schedule && { ...schedule, profile: { ...schedule.profile, lead: [] } },
-      thinkTime,
-    ],
-    text: ({ schedule, thinkTime }) =>
-      describeMode(schedule ? { kind: 'rate', schedule } : { kind: 'max', thinkTime: thinkTime ?? null }),
-  },
-  { name: 'workers', value: ({ config }) => config.concurrentWorkers },
-  { name: 'trace', value: ({ config: { trace } }) => [trace?.sha256, trace?.speed] },
-  { name: 'random seed', value: ({ config }) => config.randomSeed.join(',') },
-];
+/** Some inputs are only in the hash, such as the contents of files that generators read. */
+const hash: Setting = {
+  name: 'workloadHash',
+  value: ({ config }) => config.workloadHash && [config.workloadHash],
+};
 
-const clientSettings: readonly Setting[] = [
-  { name: 'driver', value: ({ config }) => config.driver },
-  { name: 'connections', value: ({ config }) => config.connections, text: connectionsText },
-  { name: 'threads', value: ({ config }) => config.threads },
-  { name: 'agents', value: ({ generator }) => generator.agents?.length ?? 0 },
-  { name: 'busy polling', value: ({ config }) => config.busyPoll },
-  { name: 'timeout', value: ({ config }) => withUnit(config.timeoutMs, 'ms') },
-  {
-    name: 'retries',
-    value: ({ config: { retries } }) => retries?.max && `${retries.max} on ${retries.on}`,
-  },
+/** The settings that are recorded outside of `config`. */
+const runSettings: readonly Setting[] = [
   { name: 'duration', value: ({ run }) => withUnit(run.plannedSeconds, 's') },
-  { name: 'max operations', value: ({ config }) => withUnit(config.operationsMax, 'ops') },
-  { name: 'warm-up', value: ({ config }) => withUnit(config.warmUpSeconds, 's') },
-  { name: 'ramp-up', value: ({ config }) => withUnit(config.rampUpSeconds ?? 0, 's') },
-  { name: 'outcome rules', value: ({ config }) => config.outcomes ?? null },
-  { name: 'setup commands', value: ({ config }) => config.setup ?? null },
-  { name: 'faults', value: ({ config }) => config.faults ?? null },
-  { name: 'verification', value: ({ config }) => config.verify ?? null },
+  { name: 'agents', value: ({ generator }) => generator.agents?.length ?? 0 },
+  { name: 'CPU pinning', value: ({ store }) => store && (store.pinning === null ? 'off' : 'on') },
 ];
+const storeArguments: Setting = {
+  name: 'store arguments',
+  value: ({ store }) => store?.command && (store.command.slice(1).join(' ') || 'none'),
+};
+const storeVersion: Setting = {
+  name: 'store version',
+  value: ({ store }) => (store?.version ? `${store.product ?? store.label} ${store.version}` : undefined),
+};
+const storeProgram: Setting = { name: 'store program', value: ({ store }) => store?.command?.[0] };
 
 /** Returns one entry for each setting that differs, such as `workers (4 and 8)`. */
 export function settingDifferences(a: readonly Results[], b: readonly Results[]): string[] {
+  const runs = [...a, ...b];
   const differences = (settings: readonly Setting[]): string[] =>
     settings.flatMap((setting) => describeDifference(setting, a, b) ?? []);
-  const workload = differences(workloadSettings);
-  // Some inputs are only in the hash, such as the contents of files that generators read.
-  const hash: Setting = {
-    name: 'workloadHash',
-    value: ({ config }) => config.workloadHash && [config.workloadHash],
-  };
-  const runs = [...a, ...b];
+  // A later group differs as a consequence of an earlier one, so only the first difference is a setting of its own.
+  const firstOf = (...groups: (readonly Setting[])[]): string[] =>
+    groups.map(differences).find((found) => found.length > 0) ?? [];
+  const hasOneDriver = new Set(runs.map(({ config }) => config.driver)).size === 1;
+  const product = hasOneDriver ? firstOf([storeVersion], [storeProgram]) : [];
+  const reported = eachKey('store ', runs, ({ store }) => (store?.product ? store.settings : undefined));
   return [
-    ...(workload.length > 0 ? workload : differences([hash])),
-    ...differences([
-      ...clientSettings,
-      ...nestedSettings('cluster', runs),
-      ...nestedSettings('driverOptions', runs),
-    ]),
+    ...firstOf(configSettings(runs, { isHashed: true }), [hash]),
+    ...differences([...configSettings(runs, { isHashed: false }), ...runSettings]),
+    ...product,
+    ...firstOf([storeArguments], hasOneDriver && product.length === 0 ? reported : []),
   ];
+}
+
+function configSettings(runs: readonly Results[], { isHashed }: { isHashed: boolean }): Setting[] {
+  return recordedSettings.flatMap(([field, { compared, hashed }]) => {
+    if (compared === 'no' || (hashed !== undefined) !== isHashed) return [];
+    if (compared === 'each key')
+      return eachKey(`${field}.`, runs, ({ config }) => (config[field] ?? {}) as Values);
+    return { ...compared, value: ({ config }: Results) => compared.value(config) };
+  });
 }
 
 function describeDifference({ name, value, text }: Setting, a: readonly Results[], b: readonly Results[]) {
@@ -104,25 +74,17 @@ function describeDifference({ name, value, text }: Setting, a: readonly Results[
   return left === right ? name : `${name} (${left} and ${right})`;
 }
 
-/** Returns a `Setting` for every key that any of the runs has in this part of its configuration. */
-function nestedSettings(part: 'cluster' | 'driverOptions', runs: readonly Results[]): Setting[] {
-  const keys = new Set(runs.flatMap(({ config }) => Object.keys(config[part] ?? {})));
+type Values = Readonly<Record<string, unknown>>;
+
+/** Returns a `Setting` for every key that any of the runs has in this part of its results. */
+function eachKey(
+  prefix: string,
+  runs: readonly Results[],
+  partOf: (run: Results) => Values | undefined,
+): Setting[] {
+  const keys = new Set(runs.flatMap((run) => Object.keys(partOf(run) ?? {})));
   return [...keys].map((key) => ({
-    name: `${part}.${key}`,
-    value: ({ config }) => config[part]?.[key] ?? 'not set',
+    name: `${prefix}${key}`,
+    value: (run) => partOf(run) && (partOf(run)![key] ?? 'not set'),
   }));
-}
-
-function connectionsText({ connections }: Config): string {
-  if (connections === 'shared') return 'shared by the workers';
-  return connections === 'per-worker' ? 'one per worker' : connections;
-}
-
-function withUnit(value: number | null | undefined, unit: string): string | undefined {
-  if (value === undefined) return undefined;
-  return value === null ? 'unlimited' : `${value} ${unit}`;
-}
-
-function specText(spec: Config['keyGenerator']): string {
-  return describeSpec(spec as GeneratorSpec);
 }

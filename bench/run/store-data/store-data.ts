@@ -9,7 +9,7 @@ import type { Results } from '../../../results/schema.js';
 import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
 import type { StoreMaintenance } from '../../config/driver.js';
 import type { PlannedCommand } from '../../config/plan-operations.js';
-import { redactWrittenCommand } from '../../config/redact-plan.js';
+import { redactedCommands } from '../../config/redact-plan.js';
 import type { FoundDriver } from '../../load/find-driver.js';
 import { type LoadContext, runUnmeasured } from '../../load/unmeasured-load.js';
 import { isSqlDialect } from '../../workload/custom-commands/sql-text.js';
@@ -185,7 +185,7 @@ export class StoreData {
   /** Runs the commands in order and describes the first one that fails. */
   async #runCommands(commands: readonly PlannedCommand[], signal: AbortSignal): Promise<string | undefined> {
     const { plan } = this.#options;
-    const texts = commands.map(({ written = '' }) => redactWrittenCommand(written));
+    const texts = redactedCommands(commands);
     const done = await runUnmeasured(
       { ...this.#context, signal },
       {

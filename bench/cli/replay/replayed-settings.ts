@@ -1,0 +1,101 @@
+// What a replay takes over from the results of a run, and its warnings about everything else.
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { redactedMarker } from '../../../platform/redact.js';
+import { oneLine } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
+import { type BenchFlags, type FlagName, flagText } from '../../config/flags.js';
+import { recordedSettings } from '../../config/recorded-settings.js';
+import { type ReplayTarget, replayTarget } from '../../config/replayed-input.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import { keptOptions } from '../../config/secret-options.js';
+import { endpointFlags } from '../../report/terminal/console-report.js';
+
+/** Returns the run's settings. `load` has its operations and their timing, which a recording supplies itself. */
+export function replayedSettings(
+  results: Results,
+  flags: BenchFlags,
+): Record<'settings' | 'load', BenchConfigInput> {
+  const { config, store, run } = results;
+  // The user must name the store. Starting the command from results.json would let a result file run any
+  // program, and the driver's default endpoint may hold real data.
+  if (store?.command !== undefined && (flags.store ?? flags.endpoint ?? flags.driver) === undefined)
+    throw new ConfigurationError(
+      `this run used a store that rkv started; add ${oneLine(endpointFlags(results), 1000)}, or name another store`,
+    );
+  const target = replayTarget(config, flags);
+  const settings: BenchConfigInput = {};
+  const load: BenchConfigInput = {
+    duration: run.plannedSeconds === null ? 'infinity' : `${run.plannedSeconds}s`,
+  };
+  for (const [field, { replay }] of recordedSettings) {
+    const value = config[field];
+    if (value == null || typeof replay === 'string') continue;
+    if ('restore' in replay) Object.assign(settings, replay.restore(value, target));
+    else Object.assign(load, replay.restoreLoad(value, target));
+  }
+  return { settings, load };
+}
+
+/** Warns about the parts of the original run that a replay does not repeat. */
+export function replayNotes(results: Results, flags: BenchFlags): string[] {
+  const target = replayTarget(results.config, flags);
+  return [
+    ...otherStore(results, target),
+    ...missingSecrets(results, target),
+    ...changedCommands(results),
+    ...leftOutFlags(results, target),
+  ];
+}
+
+function leftOutFlags({ config, cleanUp, generator, thresholds }: Results, target: ReplayTarget): string[] {
+  const used: [flag: FlagName, value: unknown][] = [
+    ...recordedSettings.flatMap(([field, { replay, flags }]) =>
+      replay === 'warn' ? [[flags[0]!, config[field]] as [FlagName, unknown]] : [],
+    ),
+    ['cleanUp', cleanUp],
+    ['threshold', thresholds?.[0]],
+    ['agents', generator.agents],
+    ['dataDir', target.isBundled ? config.cluster?.dataDir : undefined],
+  ];
+  const given: Partial<Record<FlagName, unknown>> = target.flags;
+  // `--strict` is false when it is not given.
+  const isLeftOut = (flag: FlagName): boolean =>
+    flag === 'strict' ? !given[flag] : given[flag] === undefined;
+  const left = used.filter(([flag, value]) => value !== undefined && isLeftOut(flag));
+  if (left.length === 0) return [];
+  return [
+    `This replay does not repeat the run's ${left.map(([flag]) => flagText(flag)).join(', ')}; add what you need.`,
+  ];
+}
+
+function otherStore(results: Results, { flags: { endpoint, store }, hasSameDriver }: ReplayTarget): string[] {
+  const flags = endpointFlags(results);
+  if (flags === '' || (endpoint ?? store) !== undefined || !hasSameDriver) return [];
+  return [
+    `This replay uses the driver's default endpoint. To use the store of the original run, add ${flags}.`,
+  ];
+}
+
+function changedCommands({ config }: Results): string[] {
+  const changed = [...config.operations, { name: 'the preload', ...config.preload }].filter((one) =>
+    JSON.stringify(one).includes(redactedMarker),
+  );
+  if (changed.length === 0) return [];
+  return [
+    `Secrets are redacted in results.json: ${changed.map(({ name }) => name).join(', ')} will send "${redactedMarker}" in their place. To send them, use bench run with the same configuration.`,
+  ];
+}
+
+function missingSecrets(
+  { config }: Results,
+  { flags, hasNewAddress, hasSameDriver }: ReplayTarget,
+): string[] {
+  const hasLogin = hasNewAddress || flags.passwordFile !== undefined;
+  const missing = keptOptions(config.driverOptions).missing.filter(
+    (name) => !(hasLogin && name === 'password') && !(hasNewAddress && name === 'sentinel.password'),
+  );
+  if (missing.length === 0 || !hasSameDriver) return [];
+  return [
+    `Secrets are redacted in results.json: set ${missing.join(', ')} of the driver's options in its environment, or use --trace with --config.`,
+  ];
+}

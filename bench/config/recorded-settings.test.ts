@@ -1,0 +1,117 @@
+import { expect, test } from 'vitest';
+import { sampleResults } from '../../charts/testing/samples.js';
+import { type Results, resultsSchema } from '../../results/schema.js';
+import { prepareReplay } from '../cli/replay/replay-command.js';
+import { settingDifferences } from '../experiments/compare/setting-differences.js';
+import { prepareRun } from '../run/prepare-run.js';
+import { type BenchFlags, flagText, type RunArguments } from './flags.js';
+import { configOf, recordedSettings } from './recorded-settings.js';
+import type { BenchConfigInput } from './schema.js';
+import { workloadHash } from './workload-hash.js';
+
+const endpoint = ['127.0.0.1:19001'];
+
+/** Together these set every recorded field to something other than its default. */
+const runs: Record<string, [config: BenchConfigInput, flags: BenchFlags]> = {
+  'a closed loop': [
+    {
+      driver: 'redis',
+      driverOptions: { database: 3 },
+      workers: 8,
+      threads: 2,
+      connections: 2,
+      busyPoll: false,
+      operations: [{ name: 'both', steps: ['get', { wait: '1ms' }, 'put'], thinkTime: '2ms' }, ['put', 1]],
+      order: 'even',
+      outcomes: { missing: 'failed' },
+      keyGenerator: 'zipfian_int:1000',
+      valueGenerator: 'fixed_bin:7',
+      keyPrefix: 'b:',
+      ttl: '30s',
+      preload: true,
+      setup: 'PING',
+      teardown: 'PING',
+      thinkTime: { exponential: '1ms' },
+      rampUp: '1s',
+      warmUp: '1.1s',
+      coolDown: '70ms',
+      duration: '5s',
+      maxOperations: 900,
+      timeout: '250ms',
+      retries: 2,
+      retryOn: 'any',
+      randomAlgorithm: 'exrop',
+      randomSeed: [7, 8, 9],
+      reportInterval: '290ms',
+    },
+    { endpoint },
+  ],
+  'an open loop on the bundled cluster': [
+    {
+      workload: 'ycsb-b:100',
+      stages: '2s@..500,1s@100',
+      arrival: 'poisson',
+      warmUp: '1s',
+      cluster: { nodes: 5, ringSize: 16, n: 4, r: 1, w: 4, consistency: 'strict' },
+      fault: '2s pause node2 1s',
+      verify: true,
+    },
+    {},
+  ],
+  'the defaults': [{}, {}],
+};
+
+async function recorded(config: BenchConfigInput, flags: BenchFlags) {
+  const { plan } = await prepareRun(config, flags);
+  const sample = sampleResults();
+  const written = {
+    ...sample,
+    run: { ...sample.run, plannedSeconds: plan.durationMs / 1000 },
+    config: { ...configOf(plan), workloadHash: workloadHash(plan, {}) },
+  };
+  return { plan, results: resultsSchema.parse(JSON.parse(JSON.stringify(written))) };
+}
+
+function replayed(results: Results, flags: BenchFlags) {
+  return prepareReplay(results, flags as RunArguments);
+}
+
+test.each(Object.keys(runs))('a replay of %s restores each setting or warns of it', async (name) => {
+  const [config, flags] = runs[name]!;
+  const { plan, results } = await recorded(config, flags);
+  const { plan: again, notes } = await replayed(results, flags);
+  const warned = recordedSettings.filter(
+    ([field, { replay }]) => replay === 'warn' && field in results.config,
+  );
+  for (const [, { flags }] of warned) expect(notes.join()).toContain(flagText(flags[0]!));
+  const dropped = Object.fromEntries(warned.map(([field]) => [field, field === 'faults' ? [] : undefined]));
+  expect(again).toEqual({ ...plan, ...dropped });
+  expect(notes.join()).not.toContain('The workload differs');
+});
+
+test('the round trips cover every field that a configuration can set', async () => {
+  const all = await Promise.all(Object.values(runs).map((run) => recorded(...run)));
+  const unchanged = recordedSettings
+    .map(([field]) => field)
+    .filter((field) => new Set(all.map(({ results }) => JSON.stringify(results.config[field]))).size === 1);
+  expect(unchanged).toEqual(['trace', 'strict']);
+});
+
+test('a comparison names every compared field that differs', async () => {
+  const [a, b, c] = await Promise.all(
+    Object.values(runs).map(async (run) => (await recorded(...run)).results),
+  );
+  const said = [...settingDifferences([a!], [b!]), ...settingDifferences([b!], [c!])].join('\n');
+  const unsaid = recordedSettings.filter(([field, { compared }]) => {
+    return compared !== 'no' && !said.includes(compared === 'each key' ? `${field}.` : compared.name);
+  });
+  expect(unsaid.map(([field]) => field)).toEqual(['trace']);
+});
+
+test('a replay on fewer nodes lowers the quorums, and does not reuse the data folder', async () => {
+  const { results } = await recorded({ cluster: { nodes: 5, n: 4, w: 4, r: 1, dataDir: 'data' } }, {});
+  const { plan, notes } = await replayed(results, { nodes: '2' });
+  expect(plan.cluster).toMatchObject({ nodes: 2, n: 2, r: 1, w: 2, dataDir: undefined });
+  expect(notes.join()).toContain("does not repeat the run's --data-dir");
+  expect((await replayed(results, { endpoint })).plan.cluster).toBeUndefined();
+});
