@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
-import { configOf } from './redact-plan.js';
+import { configOf } from './recorded-settings.js';
 import type { BenchConfigInput } from './schema.js';
 
 async function planOf(config: BenchConfigInput) {

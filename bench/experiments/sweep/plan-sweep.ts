@@ -9,7 +9,7 @@ import type { BenchPlan } from '../../config/bench-plan.js';
 import { readLayer } from '../../config/config-layer.js';
 import type { BenchFlags } from '../../config/flags.js';
 import { parseStoreSpec } from '../../config/plan-store.js';
-import { configOf } from '../../config/redact-plan.js';
+import { configOf } from '../../config/recorded-settings.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
