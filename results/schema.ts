@@ -33,6 +33,12 @@ const operationStatisticsSchema = z.object({
   missing: z.number().int(),
   /** Successful `cas` operations whose comparison failed. They are included in `ok`. Omitted if there were none. */
   mismatched: z.number().int().optional(),
+  /**
+   * The keys that were looked up by operations with several reads, such as MGET, and how many of those were not found.
+   * Omitted for single reads, whose misses are in `missing`.
+   */
+  lookups: z.number().int().optional(),
+  lookupMisses: z.number().int().optional(),
   failed: z.number().int(),
   /** Units of work completed. Equal to `ok` unless the driver reports its own units. */
   units: z.number(),

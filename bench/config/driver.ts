@@ -282,6 +282,11 @@ export interface TicketedContext {
    */
   resent?(ticket: number): void;
   /**
+   * Reports that a reply to worker `ticket` answered `lookups` lookups, of which `misses` found nothing. Call it
+   * before `complete`, for a request such as MGET whose one result cannot say how much it found.
+   */
+  lookedUp?(ticket: number, lookups: number, misses: number): void;
+  /**
    * Call this after completing all replies that arrived. It timestamps and flushes the operations that were
    * submitted during those completions.
    */

@@ -172,6 +172,9 @@ export interface OperationWindow {
   missing: number;
   /** Successful `cas` operations whose comparison failed. */
   mismatched?: number;
+  /** The keys that reads of several keys looked up, and how many of those were not found. */
+  lookups?: number;
+  lookupMisses?: number;
   failed: number;
   units: number;
   /** Failed attempts that were retried. */

@@ -265,6 +265,11 @@ export class TicketedLoop implements TicketedContext {
       this.#recorder.retried(this.#workload.operation[ticket]!, this.#dueUs(ticket));
   }
 
+  lookedUp(ticket: number, lookups: number, misses: number): void {
+    if (this.#expiry[ticket] !== givenUp)
+      this.#recorder.lookedUp(this.#workload.operation[ticket]!, this.#dueUs(ticket), lookups, misses);
+  }
+
   #dueUs(ticket: number): number {
     return this.#hasIntended ? this.#intendedUs[ticket]! : this.#loop.startedUs[ticket]!;
   }

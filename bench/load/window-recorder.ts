@@ -141,6 +141,13 @@ export class WindowRecorder {
     this.#phaseOf(intendedUs).retried[operation]! += 1;
   }
 
+  /** Records the lookups of a read of several keys that was due at `intendedUs`. */
+  lookedUp(operation: number, intendedUs: number, lookups: number, misses: number): void {
+    const phase = this.#phaseOf(intendedUs);
+    phase.lookups[operation]! += lookups;
+    phase.lookupMisses[operation]! += misses;
+  }
+
   /** Records that an operation that was due at `intendedUs` will never start. */
   dropped(operation: number, intendedUs: number): void {
     this.#phaseOf(intendedUs).dropped[operation]! += 1;
@@ -225,6 +232,8 @@ export class PhaseCounters {
   readonly ok: Float64Array;
   readonly missing: Float64Array;
   readonly mismatched: Float64Array;
+  readonly lookups: Float64Array;
+  readonly lookupMisses: Float64Array;
   readonly failed: Float64Array;
   readonly units: Float64Array;
   readonly retried: Float64Array;
@@ -247,6 +256,8 @@ export class PhaseCounters {
     this.ok = new Float64Array(operations);
     this.missing = new Float64Array(operations);
     this.mismatched = new Float64Array(operations);
+    this.lookups = new Float64Array(operations);
+    this.lookupMisses = new Float64Array(operations);
     this.failed = new Float64Array(operations);
     this.units = new Float64Array(operations);
     this.retried = new Float64Array(operations);
@@ -277,6 +288,7 @@ export class PhaseCounters {
     };
     const { ok, missing, mismatched, failed, units, retried, dropped } = this;
     for (const counts of [ok, missing, mismatched, failed, units, retried, dropped]) counts.fill(0);
+    for (const counts of [this.lookups, this.lookupMisses]) counts.fill(0);
     for (const histogram of [...this.response, ...this.service]) histogram.reset();
     for (const histogram of this.#failureTimes) histogram?.reset();
     this.lag?.reset();
@@ -290,6 +302,8 @@ export class PhaseCounters {
       ok: this.ok[operation]!,
       missing: this.missing[operation]!,
       mismatched: this.mismatched[operation]!,
+      lookups: this.lookups[operation]!,
+      lookupMisses: this.lookupMisses[operation]!,
       failed: this.failed[operation]!,
       units: this.units[operation]!,
       retried: this.retried[operation]!,

@@ -14,6 +14,8 @@ import { add, type CollectedOperation } from './collected-window.js';
 interface OperationTotals extends CollectedOperation {
   name: string;
   mismatched: number;
+  lookups: number;
+  lookupMisses: number;
   retried: number;
   dropped: number;
 }
@@ -46,6 +48,8 @@ export class RunTotals {
       const totals = this.#operations[index]!;
       add(totals, window);
       totals.mismatched += window.mismatched ?? 0;
+      totals.lookups += window.lookups ?? 0;
+      totals.lookupMisses += window.lookupMisses ?? 0;
       totals.retried += window.retried;
       totals.dropped += window.dropped;
     });
@@ -91,6 +95,8 @@ export class RunTotals {
       all.ok += operation.ok;
       all.missing += operation.missing;
       all.mismatched += operation.mismatched;
+      all.lookups += operation.lookups;
+      all.lookupMisses += operation.lookupMisses;
       all.failed += operation.failed;
       all.units += operation.units;
       all.retried += operation.retried;
@@ -138,6 +144,7 @@ export class RunTotals {
       ok: totals.ok,
       missing: totals.missing,
       ...(totals.mismatched > 0 && { mismatched: totals.mismatched }),
+      ...(totals.lookups > 0 && { lookups: totals.lookups, lookupMisses: totals.lookupMisses }),
       failed: totals.failed,
       units: totals.units,
       retried: totals.retried,
@@ -187,6 +194,8 @@ function emptyTotals(name: string): OperationTotals {
     ok: 0,
     missing: 0,
     mismatched: 0,
+    lookups: 0,
+    lookupMisses: 0,
     failed: 0,
     units: 0,
     retried: 0,

@@ -179,6 +179,10 @@ function hitRatio({ config, operations }: Results, only: string | null): number 
   let [reads, misses] = [0, 0];
   for (const { name, operation = name, command, steps, outcomes } of config.operations) {
     if (only !== null && name !== only) continue;
+    // A read of several keys counts once for each key.
+    const { lookups = 0, lookupMisses = 0 } = operations[name] ?? {};
+    [reads, misses] = [reads + lookups, misses + lookupMisses];
+    if (lookups > 0) continue;
     const isCustom = command !== undefined || steps !== undefined;
     const verb = command === undefined ? operation : ([command].flat(2)[0]?.trim().split(/\s/)[0] ?? '');
     const isRead = steps === undefined && readNames.test(verb);

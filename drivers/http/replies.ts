@@ -50,6 +50,13 @@ export class Replies {
     else this.#text = decoded.toString('utf8', 0, messageBytesMax);
   }
 
+  /** Counts a read that is one of several requests, because the operation's outcome reflects only the last. */
+  countLookup(ticket: number, { isFirst, next, notFound, request }: Exchange, { status }: ReplyReader): void {
+    if ((isFirst && next === undefined) || notFound === undefined || request.method === 'DELETE') return;
+    if (status < 300 || status === 304 || status === 404)
+      this.#context.lookedUp?.(ticket, 1, status === 404 ? 1 : 0);
+  }
+
   /** Returns the result to pass to `TicketedContext.complete`, or `sendNext`. */
   resultOf(exchange: Exchange, reader: ReplyReader): number {
     const { status } = reader;

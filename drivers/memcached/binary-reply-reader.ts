@@ -33,6 +33,8 @@ export class BinaryReplyReader {
   text = '';
   /** The CAS value of the last item. It is parsed only for a listener with `onValue`. */
   version = 0;
+  /** The number of values in the reply to a command with several keys, while that reply is being reported. */
+  valueCount = 0;
   readonly #listener: ReplyListener;
   readonly #frames = new FrameReader({
     headerBytes,
@@ -55,6 +57,7 @@ export class BinaryReplyReader {
   /** Discards a partly parsed reply, before a new connection is used. */
   reset(): void {
     this.#frames.reset();
+    this.valueCount = 0;
     this.#found = reply.none;
   }
 
@@ -69,6 +72,7 @@ export class BinaryReplyReader {
     const isQuiet = code === opcode.getQuietly || code === opcode.getAndTouchQuietly;
     if (status !== success) this.#error(bytes, start, end, { code, status, isQuiet });
     else if (isQuiet) {
+      this.valueCount++;
       this.#value(bytes, start, end);
       if (this.#found === reply.none) this.#found = reply.values;
     } else if (code === opcode.noop) this.#endQuiet();
@@ -108,6 +112,7 @@ export class BinaryReplyReader {
     this.#found = reply.none;
     this.text = found >= reply.refused ? this.#problem : '';
     this.#listener.onReply(found);
+    this.valueCount = 0;
   }
 
   #value(bytes: Buffer, start: number, end: number): void {

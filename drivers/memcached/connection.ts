@@ -51,19 +51,16 @@ interface MemcachedOptions
   replies: ReplyHandlers;
 }
 
+export type ReplyDetails = Pick<ReplyReader, 'text' | 'version' | 'valueCount'>;
+
 export interface ReplyHandlers {
   /**
    * Called with the last reply to the request of worker `ticket`. `kind` is a member of `reply`, and `reader`
    * has its details.
    */
-  onReply(
-    ticket: number,
-    kind: number,
-    reader: Pick<ReplyReader, 'text' | 'version'>,
-    connection: MemcachedConnection,
-  ): void;
+  onReply(ticket: number, kind: number, reader: ReplyDetails, connection: MemcachedConnection): void;
   /** Like `onReply`, for a pipelined command that is not the last of its request. */
-  onPart(ticket: number, kind: number, text: string): void;
+  onPart(ticket: number, kind: number, reader: ReplyDetails): void;
   /** Called for each value or statistics line of a reply, before `onReply`. */
   onValue: ((ticket: number, source: Buffer, start: number, end: number) => void) | undefined;
 }
@@ -173,7 +170,7 @@ class MemcachedProtocol implements WireProtocol {
     const ticket = this.#connection.takeTicket();
     const { text } = this.#reader;
     if (ticket >= 0) this.#options.replies.onReply(ticket, kind, this.#reader, this.#connection);
-    else if (ticket <= firstPart) this.#options.replies.onPart(firstPart - ticket, kind, text);
+    else if (ticket <= firstPart) this.#options.replies.onPart(firstPart - ticket, kind, this.#reader);
     else this.#onOwnReply(kind, text);
   }
 

@@ -7,7 +7,7 @@ import {
   ticketMissing,
   ticketOk,
 } from '../../bench/config/driver.js';
-import { type RequestWord, requestWord } from '../wire/request-builder.js';
+import { type RequestWord, requestWord, textOf } from '../wire/request-builder.js';
 import { type MemcachedCommand, memcachedCommand } from './command.js';
 import { type BuiltInWriter, builtInWriter } from './command-writer.js';
 import { reply, replyKinds } from './reply-reader.js';
@@ -19,10 +19,12 @@ export interface Operation {
   readonly commands: readonly MemcachedCommand[];
   /** The result for each kind of reply, or `unexpected`. */
   readonly results: Int8Array;
+  /** For each command, whether its keys count as lookups. Omitted if the outcome already says whether the read hit. */
+  readonly lookups?: readonly boolean[] | undefined;
   /** Set on the read of a `cas`. It receives each worker's CAS value, in decimal digits. */
   readonly versions?: ByteSlots;
   /** After a reply of this kind, the operation with this index continues in place of this one. */
-  readonly fallback?: { readonly kind: number; readonly operation: number };
+  readonly fallback?: { readonly kind: number; readonly operation: number; readonly isRepeat: boolean };
 }
 
 export const unexpected = -1;
@@ -68,8 +70,7 @@ export function operationsOf(context: TicketedContext): (Operation | undefined)[
     memcachedCommand(words.map((word) => requestWord(word, slots ?? [keys, values])));
   const own = operations.map(({ name, commands, atomic }): Operation | undefined => {
     if (atomic !== undefined) return atomics[atomic];
-    if (commands !== undefined)
-      return { writeText: undefined, commands: commands.map(commandOf), results: customResults };
+    if (commands !== undefined) return customOperation(commands.map(commandOf));
     if (!Object.hasOwn(builtIn, name)) return undefined;
     const { words, results } = builtIn[name]!;
     const writeText = builtInWriter(
@@ -81,6 +82,12 @@ export function operationsOf(context: TicketedContext): (Operation | undefined)[
     return { writeText, commands: [commandOf(words)], results };
   });
   return own.includes(atomics.incr) ? [...own, create] : own;
+}
+
+function customOperation(commands: readonly MemcachedCommand[]): Operation {
+  const reads = commands.map(({ words }) => /^(gets?|gats?|mg)$/.test(textOf(words[0]!)!));
+  const isPartial = reads.includes(true) && (commands.length > 1 || commands[0]!.keys.length > 1);
+  return { writeText: undefined, commands, results: customResults, lookups: isPartial ? reads : undefined };
 }
 
 /** This leaves room for the digits of any 64-bit number. */
@@ -111,11 +118,15 @@ function atomicOperationsOf({
     'cas-create': of(['add', keys, '0', '0', values], conditional),
     incr: {
       ...of(['incr', keys, '1'], { done: ticketOk }),
-      fallback: { kind: reply.notFound, operation: operations.length },
+      fallback: { kind: reply.notFound, operation: operations.length, isRepeat: false },
     },
     create: {
       ...of(['add', keys, '0', '0', '1'], { stored: ticketOk }),
-      fallback: { kind: reply.unchanged, operation: operations.findIndex(({ atomic }) => atomic === 'incr') },
+      fallback: {
+        kind: reply.unchanged,
+        operation: operations.findIndex(({ atomic }) => atomic === 'incr'),
+        isRepeat: true,
+      },
     },
   };
 }

@@ -161,6 +161,8 @@ class PoolSession implements TicketedSession {
       observe,
       arrived: () => context.arrived(),
       settled: () => context.settled(),
+      resent: (ticket) => context.resent?.(ticket),
+      lookedUp: (ticket, lookups, misses) => context.lookedUp?.(ticket, lookups, misses),
       complete: (ticket, result) => this.#complete(server, ticket, result),
       failure: (code, definite, example) => {
         const failure = context.failure(code, definite, example);

@@ -106,12 +106,13 @@ export class ReplyReader {
   text = '';
   /** The CAS value of the last item, or 0 if the reply had none. It is parsed only for a listener with `onValue`. */
   version = 0;
+  /** The number of values in the reply that is being reported. */
+  valueCount = 0;
   readonly #listener: ReplyListener;
   /** The remaining bytes of the current value, including its CR LF. */
   #valueBytes = 0;
   /** The reply ends with the current value instead of END. */
   #isLast = false;
-  #hasValues = false;
   #hasLines = false;
   /** The start of a line that continues in the next chunk. */
   #carried: Buffer = Buffer.alloc(0);
@@ -127,7 +128,7 @@ export class ReplyReader {
   reset(): void {
     this.#valueBytes = 0;
     this.#isLast = false;
-    this.#hasValues = false;
+    this.valueCount = 0;
     this.#hasLines = false;
     this.#carried = Buffer.alloc(0);
     this.#gatheredBytes = 0;
@@ -201,7 +202,7 @@ export class ReplyReader {
         this.#listener.onStatistic?.(buffer, start, lineEnd);
         return;
       case end:
-        this.#end(this.#hasValues ? reply.values : this.#hasLines ? reply.done : reply.none);
+        this.#end(this.valueCount > 0 ? reply.values : this.#hasLines ? reply.done : reply.none);
         return;
       default:
         if (word.kind >= reply.refused) this.text = buffer.toString('latin1', start, lineEnd);
@@ -235,7 +236,7 @@ export class ReplyReader {
     if (this.#listener.onValue !== undefined) this.#handOver(this.#listener.onValue, chunk, at, count);
     this.#valueBytes -= count;
     if (isWhole) {
-      this.#hasValues = true;
+      this.valueCount++;
       if (this.#isLast) this.#end(reply.values);
     }
     return count;
@@ -261,10 +262,10 @@ export class ReplyReader {
   }
 
   #end(kind: number): void {
-    this.#hasValues = false;
     this.#hasLines = false;
     this.#isLast = false;
     this.#listener.onReply(kind);
+    this.valueCount = 0;
   }
 }
 

@@ -12,11 +12,12 @@ import {
   expectPart,
   type MemcachedConnection,
   memcachedConnection,
+  type ReplyDetails,
   type ReplyHandlers,
   type ServerTraits,
 } from './connection.js';
 import { type Operation, unexpected } from './operations.js';
-import { type ReplyReader, reply } from './reply-reader.js';
+import { reply } from './reply-reader.js';
 
 export interface ServerSessionOptions {
   context: TicketedContext;
@@ -77,6 +78,8 @@ class CommandFlow implements ReplyHandlers {
   readonly #owns: ServerSessionOptions['owns'];
   /** For each worker, the first failure among its pipelined commands. */
   readonly #failures = new Map<number, number>();
+  /** For each worker, the index of the command after the one that was answered last. */
+  readonly #nextCommand: Int32Array;
   /** The binary form of each operation's commands, if the server needs it. */
   #binaryCommands: readonly (readonly BinaryCommand[])[] = [];
   /**
@@ -90,6 +93,7 @@ class CommandFlow implements ReplyHandlers {
     this.#operations = operations;
     this.#owns = owns;
     this.operationOf = new Int32Array(context.workers);
+    this.#nextCommand = new Int32Array(context.workers);
     this.onValue = context.observe;
     for (const command of operations.flatMap((operation) => operation?.commands ?? []))
       if (owns !== undefined && command.keys.length > 1) this.#pieces.set(command, piecesOf(command));
@@ -119,6 +123,7 @@ class CommandFlow implements ReplyHandlers {
       return;
     }
     const binary = writer.speaksBinary ? this.#binaryCommands[index] : undefined;
+    this.#nextCommand[ticket] = 0;
     let last = 0;
     for (let at = 0; at < commands.length; at++) {
       const isOwn = this.#owns?.(ticket, at) !== false;
@@ -138,7 +143,8 @@ class CommandFlow implements ReplyHandlers {
     }
   };
 
-  onPart(ticket: number, kind: number, text: string): void {
+  onPart(ticket: number, kind: number, { text, valueCount }: ReplyDetails): void {
+    this.#countLookups(ticket, kind, valueCount);
     const result = this.#resultOf(ticket, kind, text);
     if (result > ticketMissing && !this.#failures.has(ticket)) this.#failures.set(ticket, result);
   }
@@ -146,11 +152,13 @@ class CommandFlow implements ReplyHandlers {
   onReply(
     ticket: number,
     kind: number,
-    { text, version }: Pick<ReplyReader, 'text' | 'version'>,
+    { text, version, valueCount }: ReplyDetails,
     connection: MemcachedConnection,
   ): void {
-    const { versions, fallback } = this.#operations[this.operationOf[ticket]!]!;
+    const { versions, fallback, lookups } = this.#operations[this.operationOf[ticket]!]!;
+    if (lookups !== undefined) this.#countLookups(ticket, kind, valueCount);
     if (fallback?.kind === kind) {
+      if (fallback.isRepeat) this.#context.resent?.(ticket);
       this.operationOf[ticket] = fallback.operation;
       this.write(connection, ticket, fallback.operation);
       // Flushing now would also send the requests of other workers, before the load loop has timestamped them.
@@ -167,6 +175,22 @@ class CommandFlow implements ReplyHandlers {
     }
     const earlier = this.#failures.size > 0 ? this.#failures.get(ticket) : undefined;
     this.#context.complete(ticket, earlier ?? this.#resultOf(ticket, kind, text));
+  }
+
+  /** Reports how many of the keys that this server was asked for were missing from a reply. */
+  #countLookups(ticket: number, kind: number, valueCount: number): void {
+    const { commands, lookups } = this.#operations[this.operationOf[ticket]!]!;
+    if (lookups === undefined) return;
+    let at = this.#nextCommand[ticket]!;
+    while (this.#owns?.(ticket, at) === false) at++;
+    this.#nextCommand[ticket] = at + 1;
+    if (!lookups[at] || kind >= reply.refused) return;
+    let keys = 0;
+    for (let key = 0; key < commands[at]!.keys.length; key++)
+      if (this.#owns?.(ticket, at, key) !== false) keys++;
+    // A hit of `mg` may have no value.
+    const hits = kind === reply.none || kind === reply.notFound ? 0 : Math.max(1, valueCount);
+    this.#context.lookedUp?.(ticket, keys, keys - hits);
   }
 
   #resultOf(ticket: number, kind: number, text: string): number {

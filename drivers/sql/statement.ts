@@ -52,6 +52,8 @@ export interface SqlOperation {
   readonly isLastStep: boolean;
   /** Whether the operation begins a transaction that a later step has to commit. */
   readonly leavesOpen: boolean;
+  /** Whether the operation has several queries, so that one outcome cannot say how many found a row. */
+  readonly countsLookups: boolean;
 }
 
 /**
@@ -97,6 +99,7 @@ export function statementsOf(context: TicketedContext, options: StatementOptions
       end: statements.push(...own),
       isFirstStep: operation.step?.isFirst ?? true,
       isLastStep: operation.step?.isLast ?? true,
+      countsLookups: operation.commands !== undefined && own.filter(({ isQuery }) => isQuery).length > 1,
       leavesOpen: own.findLast(({ kind }) => kind === 'begin' || kind === 'end')?.kind === 'begin',
     };
   });

@@ -172,6 +172,7 @@ export class SqlWorker implements SqlReplies {
     else {
       const { kind, isQuery } = this.#statements[this.#statement]!;
       if (isQuery) {
+        if (this.#operation!.countsLookups) this.#context.lookedUp?.(this.#ticket, 1, rows > 0 ? 0 : 1);
         this.#hasRows ||= rows > 0;
         this.#result = this.#hasRows ? ticketOk : ticketMissing;
       }

@@ -218,6 +218,8 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     if (this.#state !== 'ready') return;
     this.#cause = { kind: 'abandoned', message: reason, phase: this.#state };
     this.#state = 'draining';
+    // The server is up, so operations wait for the new socket instead of failing during a backoff.
+    this.#backoffMs = 0;
     this.#closeIfDrained();
   }
 
@@ -354,9 +356,9 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     context.arrived();
     try {
       this.#protocol.read(bytes, length);
-      if (!wasReady) this.#resolveOpening();
+      if (this.#state === 'draining') this.#closeIfDrained();
+      else if (!wasReady) this.#resolveOpening();
       else if (this.#state === 'ready') this.#backoffMs = 0;
-      else this.#closeIfDrained();
     } catch (error) {
       this.#backoffMs ||= backoffMsMin;
       const server = recognizeServer(bytes);

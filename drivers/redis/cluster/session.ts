@@ -137,6 +137,7 @@ class ClusterSession implements TicketedSession {
     this.#addressMap = addressMap;
     this.#operations = new RespOperations({
       ...options,
+      followsRedirects: true,
       onErrors: (ticket, errors) => {
         if (this.#resend(ticket, errors)) return 'resent';
         return everyOf[this.#operations.operationOf[ticket]!] === undefined ? 'failed' : 'indefinite';

@@ -4,7 +4,7 @@ import { WireConnection, type WireOptions, type WireProtocol } from '../../wire/
 import type { Login } from '../../wire/login.js';
 import { CommandWriter } from './command-writer.js';
 import { commandOf, handshakeOf, isRefusal, loginHint } from './handshake.js';
-import { ReplyReader, replyError } from './reply-reader.js';
+import { type ReplyCounts, ReplyReader, replyError } from './reply-reader.js';
 import { ErrorReply, ReplyValueReader } from './reply-value.js';
 
 export type RespConnection = WireConnection<CommandWriter>;
@@ -39,7 +39,7 @@ export interface ReplyHandlers {
    * Called with the last reply to the request of worker `ticket`: replyValue, replyNull, replyEmpty or
    * replyZero.
    */
-  onReply(ticket: number, reply: number): void;
+  onReply(ticket: number, reply: number, counts: ReplyCounts): void;
   /**
    * Called for each bulk string of a reply, before `onReply`. `left` is described at `OnValue` in
    * reply-reader.ts.
@@ -51,7 +51,7 @@ export interface ReplyHandlers {
    */
   onErrorReply(ticket: number, reply: number, text: string): void;
   /** A reply to a pipelined command that is not the last one of its request. */
-  onPart(ticket: number, reply: number, error: string | undefined): void;
+  onPart(ticket: number, reply: number, error: string | undefined, counts: ReplyCounts): void;
 }
 
 export function respConnection(options: RespOptions): RespConnection {
@@ -149,10 +149,10 @@ class RespProtocol implements WireProtocol {
     const ticket = this.#connection.takeTicket();
     if (ticket >= 0) {
       if (reply >= replyError) this.#replies.onErrorReply(ticket, reply, this.#reader.errorText);
-      else this.#replies.onReply(ticket, reply);
+      else this.#replies.onReply(ticket, reply, this.#reader);
     } else if (ticket <= firstPart) {
       const error = reply >= replyError ? this.#reader.errorText : undefined;
-      this.#replies.onPart(firstPart - ticket, reply, error);
+      this.#replies.onPart(firstPart - ticket, reply, error, this.#reader);
     } else if (ticket === silentCommand) return;
     else if (reply === replyError && isRefusal(this.#reader.errorText))
       this.#connection.refuse(this.#reader.errorText);

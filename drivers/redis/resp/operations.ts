@@ -12,7 +12,8 @@ import { expectNothing, expectPart, type ReplyHandlers, type RespConnection } fr
 import type { ConnectionUse } from './connection-commands.js';
 import { abortedCode, type CommandError, hadNoEffect } from './error-effects.js';
 import { commandOf } from './handshake.js';
-import { replyEmpty, replyError, replyNull, replyZero } from './reply-reader.js';
+import { missesOf, unmetWait } from './partial-replies.js';
+import { type ReplyCounts, replyEmpty, replyError, replyNull, replyZero } from './reply-reader.js';
 import { type RespRequest, respRequests, startsPin, unpinned } from './requests.js';
 
 export interface RespOperationsOptions {
@@ -23,6 +24,8 @@ export interface RespOperationsOptions {
   database?: number | undefined;
   /** The server supports the VERSION argument of RKV.GET and RKV.DEL, whose replies identify deletes. */
   hasVersions?: boolean;
+  /** The session follows MOVED and ASK. */
+  followsRedirects?: boolean;
   /** Whether an error reply proves that its command had no effect. */
   isDefinite(error: string, command: string): boolean;
   /**
@@ -162,10 +165,11 @@ export class RespOperations implements ReplyHandlers {
     connection.flush();
   };
 
-  onReply(ticket: number, reply: number): void {
+  onReply(ticket: number, reply: number, counts: ReplyCounts): void {
     const operation = this.operationOf[ticket]!;
     const request = this.requests[operation]!;
     if (reply === replyNull && request.written !== undefined) this.#noteAbort(ticket);
+    if (request.rules !== undefined) this.#notePartial(ticket, counts);
     if (this.#errors.size > 0 && this.#errors.has(ticket)) {
       this.#fail(ticket);
       return;
@@ -184,9 +188,10 @@ export class RespOperations implements ReplyHandlers {
     this.#fail(ticket);
   }
 
-  onPart(ticket: number, reply: number, error: string | undefined): void {
+  onPart(ticket: number, reply: number, error: string | undefined, counts: ReplyCounts): void {
     if (error !== undefined) this.#noteError(ticket, reply, error);
     else if (reply === replyNull) this.#noteAbort(ticket);
+    if (this.#requestOf(ticket).rules !== undefined) this.#notePartial(ticket, counts);
     this.#replyCounts[ticket]!++;
   }
 
@@ -238,6 +243,20 @@ export class RespOperations implements ReplyHandlers {
     this.#addError(ticket, { command, code: /^[A-Z]+/.exec(text)?.[0] ?? 'error', text, isDefinite });
   }
 
+  /** Counts the lookups that a reply answers, or fails a wait that too few replicas acknowledged. */
+  #notePartial(ticket: number, counts: ReplyCounts): void {
+    const command = this.#position(ticket);
+    const rule = this.#requestOf(ticket).rules![command];
+    // After an error the operation fails or is resent, and later replies may come from the wrong node.
+    if (rule === undefined || (this.#errors.size > 0 && this.#errors.has(ticket))) return;
+    if (rule.kind !== 'wait') {
+      this.#context.lookedUp?.(ticket, rule.lookups, missesOf(rule, counts));
+      return;
+    }
+    const text = unmetWait(rule, counts, ticket);
+    if (text !== undefined) this.#addError(ticket, { command, code: 'unmet_wait', text, isDefinite: false });
+  }
+
   /** A null reply to EXEC means that the transaction did not run. */
   #noteAbort(ticket: number): void {
     const command = this.#position(ticket);
@@ -255,12 +274,11 @@ export class RespOperations implements ReplyHandlers {
   #fail(ticket: number): void {
     const errors = this.#errors.get(ticket)!;
     this.#errors.delete(ticket);
-    const { onErrors } = this.#options;
-    const decision = onErrors?.(ticket, errors) ?? 'failed';
+    const decision = this.#options.onErrors?.(ticket, errors) ?? 'failed';
     if (decision === 'resent') return;
     const { code, text } = errors[0]!;
     const isDefinite = decision === 'failed' && hadNoEffect(this.#requestOf(ticket).commands, errors);
-    const message = code === 'MOVED' && onErrors === undefined ? text + movedHint : text;
+    const message = code === 'MOVED' && this.#options.followsRedirects !== true ? text + movedHint : text;
     this.#context.complete(ticket, this.#context.failure(code, isDefinite, message));
   }
 }

@@ -22,7 +22,7 @@ const depthMax = 32;
 
 /**
  * A length must be exactly representable as a double. An integer reply may have 64 bits, but the lost
- * precision is harmless because the reply is only compared with 0.
+ * precision is harmless because the reply is only compared with small counts.
  */
 const lengthDigitsMax = 15;
 const integerDigitsMax = 19;
@@ -40,7 +40,20 @@ export class ReplyProtocolError extends Error {
   override readonly name = 'ReplyProtocolError';
 }
 
-export class ReplyReader {
+/** What a reply contained, at any depth. The numbers are valid only while the reply is being reported. */
+export interface ReplyCounts {
+  readonly nulls: number;
+  readonly zeros: number;
+  /** The reply's last integer, and the one before it. */
+  readonly integer: number;
+  readonly previousInteger: number;
+}
+
+export class ReplyReader implements ReplyCounts {
+  nulls = 0;
+  zeros = 0;
+  integer = 0;
+  previousInteger = 0;
   /** The text of the last error reply. */
   errorText = '';
   readonly #onReply: (reply: number) => void;
@@ -75,6 +88,8 @@ export class ReplyReader {
     this.#gatheredBytes = 0;
     this.#carried = undefined;
     this.#depth = 0;
+    this.nulls = 0;
+    this.zeros = 0;
     this.#hasErrorInside = false;
     this.#hasValueInside = false;
   }
@@ -149,7 +164,9 @@ export class ReplyReader {
         this.#element(replyValue);
         return;
       case 0x3a: // : integer
-        this.#element(readInteger(buffer, start + 1, end, integerDigitsMax) === 0 ? replyZero : replyValue);
+        this.previousInteger = this.integer;
+        this.integer = readInteger(buffer, start + 1, end, integerDigitsMax);
+        this.#element(this.integer === 0 ? replyZero : replyValue);
         return;
       case 0x5f: // _ null
         this.#element(replyNull);
@@ -190,6 +207,8 @@ export class ReplyReader {
    */
   #element(reply: number): void {
     let result = reply;
+    if (reply === replyNull) this.nulls++;
+    else if (reply === replyZero) this.zeros++;
     while (this.#depth > 0) {
       if (reply === replyError) this.#hasErrorInside = true;
       else if (reply !== replyNull && reply !== replyEmpty) this.#hasValueInside = true;
@@ -200,6 +219,8 @@ export class ReplyReader {
     this.#hasErrorInside = false;
     this.#hasValueInside = false;
     this.#onReply(result);
+    this.nulls = 0;
+    this.zeros = 0;
   }
 }
 

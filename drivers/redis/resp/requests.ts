@@ -6,6 +6,7 @@ import type { TextHead, TextRequest } from '../../wire/byte-writer.js';
 import { headOfCommand } from './command-writer.js';
 import { type ConnectionUse, checkConnectionCommands, commandLine } from './connection-commands.js';
 import type { PipelinedCommand } from './error-effects.js';
+import { type ReplyRule, replyRulesOf } from './partial-replies.js';
 import { writtenCommand } from './written-command.js';
 
 interface BuiltInCommand {
@@ -25,6 +26,8 @@ export interface RespRequest extends BuiltInCommand {
   /** The templates of custom commands, which replace the built-in one. */
   readonly written: readonly TextRequest[] | undefined;
   readonly commands: readonly PipelinedCommand[];
+  /** For each command, how to read a partial result from its reply. Undefined if no command can have one. */
+  readonly rules: readonly (ReplyRule | undefined)[] | undefined;
   /**
    * Whether the request starts or continues a sequence of steps that must share a socket. Most requests are
    * `unpinned`.
@@ -107,26 +110,30 @@ export function respRequests(
   const { ttlMs } = context.options;
   if (ttlMs !== undefined)
     builtIns.set('put', builtIn('SET', { hasValue: true, words: ['PX', String(ttlMs)] }));
-  const requests = context.operations.map(({ name, commands, atomic }, index): RespRequest | undefined => {
-    const use = uses[index]!;
-    const command = atomic ? atomicCommands[atomic] : commands === undefined ? builtIns.get(name) : get;
-    if (command === undefined || use.problem !== undefined) return undefined;
-    const { pinnedSteps } = use;
-    return {
-      ...command,
-      written:
-        atomic === 'cas-replace'
-          ? [writtenCommand(replaceIfEqual, [context.keys, context.expected!, context.values])]
-          : commands?.map((words) => writtenCommand(words, context.slots!)),
-      commands: commands?.map((words) => ({
-        line: commandLine(words),
-        isReadOnly: writtenWords(words)?.length === 0,
-      })) ?? [{ line: command.name, isReadOnly: command.isRead }],
-      pin: pinnedSteps.length === 1 ? unpinned : pinnedSteps[0] === index ? startsPin : continuesPin,
-      use,
-      isCasWrite: atomic === 'cas-replace' || atomic === 'cas-create',
-      needsMaster: atomic !== undefined || pinnedSteps.length > 1,
-    };
-  });
+  const requests = context.operations.map(
+    ({ name, commands, atomic, step }, index): RespRequest | undefined => {
+      const use = uses[index]!;
+      const command = atomic ? atomicCommands[atomic] : commands === undefined ? builtIns.get(name) : get;
+      if (command === undefined || use.problem !== undefined) return undefined;
+      const { pinnedSteps } = use;
+      const startsInTransaction = step?.isFirst === false && uses[index - 1]!.release === 'DISCARD';
+      return {
+        ...command,
+        written:
+          atomic === 'cas-replace'
+            ? [writtenCommand(replaceIfEqual, [context.keys, context.expected!, context.values])]
+            : commands?.map((words) => writtenCommand(words, context.slots!)),
+        commands: commands?.map((words) => ({
+          line: commandLine(words),
+          isReadOnly: writtenWords(words)?.length === 0,
+        })) ?? [{ line: command.name, isReadOnly: command.isRead }],
+        rules: commands && replyRulesOf(commands, context.slots!, startsInTransaction),
+        pin: pinnedSteps.length === 1 ? unpinned : pinnedSteps[0] === index ? startsPin : continuesPin,
+        use,
+        isCasWrite: atomic === 'cas-replace' || atomic === 'cas-create',
+        needsMaster: atomic !== undefined || pinnedSteps.length > 1,
+      };
+    },
+  );
   return { requests, uses };
 }
