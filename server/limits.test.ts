@@ -9,7 +9,7 @@ import { nodeLimitsDefault } from './node-options.js';
 import { readServiceLimits, serviceLimits } from './process/service-limits.js';
 import { SimulatedCluster } from './testing/simulation/cluster/simulated-cluster.js';
 
-const readme = new URL('../docs/guides/operate-the-cluster.md', import.meta.url);
+const readme = new URL('../docs/reference/server.md', import.meta.url);
 
 describe('the limits table', () => {
   it('in the docs matches the code (UPDATE=1 regenerates it)', () => {

@@ -28,7 +28,7 @@ test('has exactly one key per flag', () => {
 });
 
 test('the example in the guide is valid', () => {
-  const readme = readFileSync(new URL('../../docs/guides/operate-the-cluster.md', import.meta.url), 'utf8');
+  const readme = readFileSync(new URL('../../docs/reference/server.md', import.meta.url), 'utf8');
   const [, example = ''] = /```yaml\n([\s\S]*?)```/.exec(readme) ?? [];
   expect(serverConfigOf(example, 'guide.yaml')).toMatchObject({ port: 7001, limit: ['clients=1000'] });
 });

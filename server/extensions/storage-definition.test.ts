@@ -35,7 +35,7 @@ test('accepts a class instance as a storage', () => {
 });
 
 test('the guide lists the required functions', () => {
-  const manual = readFileSync(new URL('../../docs/guides/extend-the-cluster.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../docs/reference/server-extensions.md', import.meta.url), 'utf8');
   const listed = [...manual.matchAll(/^\| `(\w+)\(/gm)].map(([, name]) => name);
   expect(listed).toEqual(Object.keys(checkedStorage(template, 'kv.ts')));
 });
