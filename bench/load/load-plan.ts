@@ -84,6 +84,8 @@ interface RetryPlan {
   max: number;
   /** `definite` retries only failures that certainly had no effect, and `any` retries all failures. */
   on: 'definite' | 'any';
+  /** Whether transient failures are also retried for a few seconds, with growing pauses. Only unmeasured loads do this. */
+  backsOff?: boolean;
 }
 
 /** Returns the planned duration of the run, including warm-up and cool-down. */

@@ -8,7 +8,7 @@ import type { LoadPlan } from './load-plan.js';
 import type { TicketedLoop } from './ticketed-loop.js';
 
 /** `hang` replies only when the request is cancelled, and `never` not even then. */
-type Reply = 'ok' | 'missing' | 'definite' | 'unknown' | 'hang' | 'never';
+type Reply = 'ok' | 'missing' | 'definite' | 'unknown' | 'hang' | 'never' | 'LOADING';
 
 class Store {
   readonly requests: { worker: number; name: string; key: string }[] = [];
@@ -28,6 +28,7 @@ class Store {
     if (reply === 'hang') await new Promise<void>((resolve) => this.#hanging.set(worker, resolve));
     if (reply === 'definite' || reply === 'unknown')
       return { kind: 'failed', code: 'refused', definite: reply === 'definite' };
+    if (reply === 'LOADING') return { kind: 'failed', code: reply, definite: true };
     return { kind: reply === 'missing' ? 'missing' : 'ok' };
   }
 
@@ -51,8 +52,15 @@ const loops = {
   promise: (plan: Partial<LoadPlan>, store: Store) =>
     runPromises(
       plan,
-      (worker) => ({
-        run: (name, drawKey) => store.serve(worker, name, String(drawKey())),
+      (worker, { ownPuts }) => ({
+        run: async (name, drawKey) => {
+          const key = name === 'get_own_puts' ? ownPuts.pick() : drawKey();
+          if (key === undefined) return { kind: 'silent' };
+          const outcome = await store.serve(worker, name, String(key));
+          if (name === 'put' && outcome.kind === 'ok') ownPuts.add(key as number);
+          const isLost = name === 'get_own_puts' && outcome.kind === 'missing';
+          return isLost ? { kind: 'failed', code: 'own_put_missing', definite: true } : outcome;
+        },
         cancel: () => store.cancel(worker),
       }),
       (loop) => {
@@ -115,6 +123,75 @@ afterEach(() => {
 const variants = Object.entries(loops).flatMap(([loop, run]) =>
   Object.entries(modes).map(([name, mode]) => [loop, name, run, mode] as const),
 );
+
+const policies = {
+  none: { max: 0, on: 'definite' },
+  definite: { max: 1, on: 'definite' },
+  any: { max: 1, on: 'any' },
+  backoff: { max: 0, on: 'any', backsOff: true },
+} satisfies Record<string, LoadPlan['retries']>;
+
+/** Each kind of operation, and the request that gets the scripted reply. Earlier operations supply keys. */
+const kinds = {
+  put: { operations: basePlan.operations, target: 'put', earlier: 0 },
+  'first step': { operations: visit(), target: 'get', earlier: 0 },
+  'later step': { operations: visit(), target: 'put', earlier: 0 },
+  get_or_put: { operations: getOrPut, target: 'get', earlier: 0 },
+  get_own_puts: {
+    operations: [...Array(20).fill('put'), 'get_own_puts'].map((name) => ({ name, weight: 1 })),
+    target: 'get_own_puts',
+    earlier: 20,
+  },
+};
+
+/** The policies that retry a reply, and the error without a retry. `afterEffect` applies to a later step. */
+const retryTable: { reply: Reply; code: string; retriedBy: string[]; afterEffect: string[] }[] = [
+  { reply: 'definite', code: 'refused', retriedBy: ['definite', 'any'], afterEffect: ['any'] },
+  { reply: 'unknown', code: 'refused', retriedBy: ['any'], afterEffect: ['any'] },
+  { reply: 'hang', code: 'timeout', retriedBy: ['any', 'backoff'], afterEffect: ['any', 'backoff'] },
+  {
+    reply: 'LOADING',
+    code: 'LOADING',
+    retriedBy: ['definite', 'any', 'backoff'],
+    afterEffect: ['any', 'backoff'],
+  },
+  { reply: 'never', code: 'timeout', retriedBy: [], afterEffect: [] },
+  { reply: 'missing', code: 'own_put_missing', retriedBy: [], afterEffect: [] },
+];
+
+const retryRows = Object.entries(loops).flatMap(([loop, run]) =>
+  Object.entries(kinds).flatMap(([kind, load]) =>
+    Object.entries(policies).flatMap(([policy, retries]) =>
+      retryTable
+        .filter(({ reply }) => reply !== 'missing' || kind === 'get_own_puts')
+        .filter(({ reply }) => reply !== 'never' || kind === 'put')
+        .map(({ reply, code, retriedBy, afterEffect }) => {
+          const isRetried = (kind === 'later step' ? afterEffect : retriedBy).includes(policy);
+          return { loop, kind, policy, reply, run, retries, code, isRetried, ...load };
+        }),
+    ),
+  ),
+);
+
+test.each(retryRows)('$loop loop, $kind, reply $reply, retries $policy', async (row) => {
+  const { run, operations, target, earlier, reply, retries, code, isRetried } = row;
+  const store: Store = new Store((name) => (name === target && store.count(name) === 1 ? reply : 'ok'));
+  if (reply === 'hang') skipTime(61_000, () => store.count(target) === 1 && store.cancelled === 0);
+  if (reply === 'never') skipTime(61_000, () => true);
+  const oneOperation = { workerIds: [1], concurrentWorkers: 1, operationsMax: earlier + 1 };
+  const times = { durationMs: Number.POSITIVE_INFINITY, timeoutMs: 60_000 };
+  const keyGenerator: LoadPlan['keyGenerator'] = ['uniform_int', 1e9];
+  const { windows } = await run(
+    { ...oneOperation, ...times, operations, order: 'sequence', keyGenerator, retries },
+    store,
+  );
+  expect(errorCodes(windows)).toEqual(isRetried ? {} : { [code]: 1 });
+  expect([sum(windows, 'ok', earlier), sum(windows, 'retried', earlier)]).toEqual(
+    isRetried ? [1, 1] : [0, 0],
+  );
+  const keys = store.requests.filter(({ name }) => name === target).map(({ key }) => key);
+  expect(keys).toEqual(isRetried ? [keys[0], keys[0]] : [keys[0]]);
+});
 
 describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
   async function run(changes: Partial<LoadPlan>, store: Store) {
@@ -196,6 +273,13 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
     const store = new Store(() => 'unknown');
     expect(await run({ retries: { max: 1, on } }, store)).toMatchObject({ failed: 12, retried });
     expect(store.requests).toHaveLength(12 + retried);
+  });
+
+  test('counts an own key that is gone as a miss if keys expire', async () => {
+    const store = new Store((name) => (name === 'put' ? 'ok' : 'missing'));
+    const operations = ['put', 'get_own_puts'].map((name) => ({ name, weight: 1 }));
+    expect(await run({ operations, order: 'sequence', ttlMs: 1000 }, store)).toHaveProperty('codes', {});
+    expect(store.count('get_own_puts')).toBeGreaterThan(0);
   });
 
   test('cancels a request that times out, and ignores its late success', async () => {

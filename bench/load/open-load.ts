@@ -114,7 +114,7 @@ async function openLoop(
   driver: Driver,
   parts: PromiseLoopOptions & Pick<LoadParts, 'ownsThread'>,
 ): Promise<OpenLoop> {
-  const { plan, workload, verifier } = parts;
+  const { plan } = parts;
   const driverOptions = driverOptionsOf(plan);
   if (driver.openTicketed !== undefined) {
     const endpoints = startingAt(plan.thread, driverOptions.endpoints);
@@ -122,8 +122,9 @@ async function openLoop(
     const session = await driver.openTicketed(loop);
     return { loop, begin: () => loop.begin(session), close: () => session.close() };
   }
-  const sessions = await openSessions(driver, { plan, options: driverOptions, workload, verifier });
   const loop = new PromiseLoop(parts);
+  const optionsOf = (worker: number): WorkerOptions => ({ ...driverOptions, ...loop.optionsOf(worker) });
+  const sessions = await openSessions(driver, plan.workerIds, optionsOf);
   return {
     loop,
     begin: () => loop.begin(sessions),
@@ -178,22 +179,15 @@ function driverOptionsOf(plan: LoadPlan): DriverOptions {
  */
 export const openingMax = 32;
 
-interface SessionParts {
-  plan: Pick<LoadPlan, 'workerIds'>;
-  options: DriverOptions;
-  workload: Workload;
-  verifier?: OperationRecorder | undefined;
-}
-
 /**
  * Opens one session per worker. If any session fails to open, closes the opened sessions and throws the first
  * error.
  */
 export async function openSessions(
   driver: Driver,
-  { plan, options, workload, verifier }: SessionParts,
+  workerIds: readonly number[],
+  optionsOf: (worker: number) => WorkerOptions,
 ): Promise<Session[]> {
-  const { workerIds } = plan;
   const sessions: Session[] = [];
   let next = 0;
   let refusal: { reason: unknown } | undefined;
@@ -201,8 +195,7 @@ export async function openSessions(
     while (next < workerIds.length && refusal === undefined) {
       const worker = next++;
       try {
-        const own = workerOptions(options, workload, worker, verifier);
-        sessions[worker] = await driver.open!(workerIds[worker]!, own);
+        sessions[worker] = await driver.open!(workerIds[worker]!, optionsOf(worker));
       } catch (reason) {
         refusal ??= { reason };
       }
@@ -212,30 +205,4 @@ export async function openSessions(
   if (refusal === undefined) return sessions;
   await Promise.allSettled(sessions.map(async (session) => session.close?.()));
   throw refusal.reason;
-}
-
-/**
- * Returns the session options for the worker with this index in the thread. `ownPuts` lets the driver
- * remember the keys that the worker has written, and pick one to read back.
- */
-export function workerOptions(
-  options: DriverOptions,
-  workload: Workload,
-  worker: number,
-  verifier?: OperationRecorder,
-): WorkerOptions {
-  return {
-    ...options,
-    ownPuts: {
-      add: (key) => workload.addOwn(worker, key),
-      pick: () => {
-        const key = workload.pickOwn(worker);
-        if (key === undefined) return undefined;
-        // Recordings and verification need the key that the operation used.
-        workload.keyIntegers[worker] = key;
-        verifier?.picked(worker, key);
-        return key;
-      },
-    },
-  };
 }

@@ -1,17 +1,15 @@
 import { expect, test } from 'vitest';
-import type { Driver, DriverOptions } from '../config/driver.js';
-import { basePlan } from '../testing/run-loops.js';
+import type { Driver, WorkerOptions } from '../config/driver.js';
 import { openingMax, openSessions, startingAt } from './open-load.js';
-import { Workload } from './workload.js';
 
 const workerIds = Array.from({ length: 100 }, (_, index) => index + 1);
-const plan = { ...basePlan, workerIds, concurrentWorkers: workerIds.length };
-const options: DriverOptions = {
+const options: WorkerOptions = {
   endpoints: [],
   connections: 'shared',
   timeoutMs: 1000,
   concurrentWorkers: workerIds.length,
   settings: {},
+  ownPuts: { add: () => {}, pick: () => undefined },
 };
 
 /** A store that rejects worker `refused`, and counts the sessions that are open or opening. */
@@ -37,7 +35,7 @@ function storeOf(refused?: number) {
 
 test('opens one session per worker, a few at a time, in worker order', async () => {
   const { seen, driver } = storeOf();
-  const sessions = await openSessions(driver, { plan, options, workload: new Workload(plan) });
+  const sessions = await openSessions(driver, workerIds, () => options);
   const draw = (): never => expect.unreachable();
   expect(sessions.map((session) => session.run('get', draw, draw))).toEqual(
     workerIds.map((units) => ({ kind: 'ok', units })),
@@ -47,7 +45,7 @@ test('opens one session per worker, a few at a time, in worker order', async () 
 
 test('closes the open sessions and opens no more when one is refused', async () => {
   const { seen, driver } = storeOf(3);
-  const opened = openSessions(driver, { plan, options, workload: new Workload(plan) });
+  const opened = openSessions(driver, workerIds, () => options);
   await expect(opened).rejects.toThrow('worker 3 is refused');
   expect(seen.open).toBe(0);
   expect(seen.asked).toBeLessThan(workerIds.length);

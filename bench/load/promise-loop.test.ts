@@ -4,7 +4,6 @@ import type { Outcome, Session } from '../config/driver.js';
 import { LatencyHistogram } from '../statistics/index.js';
 import { errorCodes, expectSeamless, runPromises, sum } from '../testing/run-loops.js';
 import type { LoadPlan } from './load-plan.js';
-import { workerOptions } from './open-load.js';
 
 const alwaysDue: LoadPlan['mode'] = {
   kind: 'rate',
@@ -223,13 +222,31 @@ describe('the promise loop', () => {
     expect(histogram.minUs).toBeGreaterThan(15_000);
   });
 
+  test('gives a retry the same keys and values, however many the driver asks for', async () => {
+    const attempts: string[] = [];
+    const plan: Partial<LoadPlan> = { workerIds: [1], operationsMax: 5, durationMs: 60_000, keyGenerator: ['uniform_int', 1e9] };
+    await runPromises({ ...plan, retries: { max: 1, on: 'any' } }, () => ({
+      run: (_, key, value) => {
+        attempts.push([key(), key(), key(), value().toString('hex'), value().toString('hex')].join());
+        return { kind: 'failed', code: 'no' };
+      },
+    }));
+    expect(attempts).toEqual([...new Set(attempts)].flatMap((drawn) => [drawn, drawn]));
+    expect(attempts).toHaveLength(10);
+  });
+
+  test('counts a request that the driver sent again as a retry', async () => {
+    const { windows } = await runPromises({ operationsMax: 7, durationMs: 60_000 }, (_, { resent }) => ({
+      run: () => {
+        resent!();
+        return { kind: 'ok' };
+      },
+    }));
+    expect([sum(windows, 'ok'), sum(windows, 'retried')]).toEqual([7, 7]);
+  });
+
   test('lets a worker read back the keys that it wrote', async () => {
-    await runPromises({}, (worker, workload) => {
-      const { ownPuts } = workerOptions(
-        { endpoints: [], connections: 'shared', timeoutMs: 1, concurrentWorkers: 3, settings: {} },
-        workload,
-        worker,
-      );
+    await runPromises({}, (worker, { ownPuts }) => {
       expect(ownPuts.pick()).toBeUndefined();
       ownPuts.add(1000 + worker);
       return {

@@ -1,27 +1,42 @@
 // The load loop for drivers that implement `open`. Each worker awaits its operation, then starts the next one
 // immediately or at the time that the `Dispatch` sets. If the driver throws or returns an invalid outcome,
 // the operation counts as failed and the run continues.
-import type { DrawKey, DrawValue, Session } from '../config/driver.js';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type Outcome,
+  type Session,
+  ticketMismatch,
+  ticketMissing,
+  type WorkerOptions,
+} from '../config/driver.js';
 import { exhausted } from '../workload/generators/index.js';
 import type { Dispatch } from '../workload/schedule/index.js';
-import { casCreateStep, casReplaceStep, casWithoutValue } from './atomic-operations.js';
 import { progressOf } from './dispatch-load.js';
 import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
 import type { OperationRecorder } from './operation-recorder.js';
+import {
+  cancelUsMax,
+  countReply,
+  keepsOwnPuts,
+  noRetry,
+  ownPutMissing,
+  retryPauseMs,
+} from './operation-rules.js';
 import { createPacer, type Pacer, type WakeTimer } from './pacer.js';
 import {
   applyOutcomes,
   crash,
   driverBug,
-  isMissing,
   isOutcome,
   isThenable,
   PromiseVerifier,
 } from './promise-outcome.js';
+import { StepRunner } from './promise-steps.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import type { WindowRecorder } from './window-recorder.js';
-import type { Workload, WorkloadStep } from './workload.js';
+import { WorkerDraws } from './worker-draws.js';
+import type { Workload } from './workload.js';
 
 /** After this many synchronous operations in a row, the loop yields to the event loop. */
 const syncOperationsPerTurn = 256;
@@ -38,11 +53,6 @@ export interface PromiseLoopOptions extends LoadLoopOptions {
   recording?: TraceRecorder | undefined;
 }
 
-/**
- * Verification records one key and one value per operation, so a driver that asks for more gets this error.
- */
-const onlyOne = 'in a verified run, an operation may generate only one';
-
 /** What happens after an attempt: the next operation starts, this one is retried, or the worker stops. */
 type Following = 'next' | 'retry' | 'stop';
 
@@ -55,6 +65,12 @@ export class PromiseLoop {
   readonly #dispatch: Dispatch | undefined;
   readonly #pacer: Pacer | undefined;
   readonly #timedOut: number;
+  /** The workers whose request timed out and will be retried once the driver returns, and since when. */
+  readonly #cancelledUs = new Map<number, number>();
+  /** The pause before each worker's next attempt. */
+  readonly #pauseMs: Float64Array;
+  readonly #draws: readonly WorkerDraws[];
+  #steps: readonly StepRunner[] = [];
   readonly #isOpen: boolean;
   readonly #intendedUs: Float64Array;
   readonly #attempts: Int32Array;
@@ -85,6 +101,8 @@ export class PromiseLoop {
     const { verifier } = options;
     this.#verifier = verifier && new PromiseVerifier({ recorder: verifier, workload, clock });
     this.#owner = Int32Array.from(plan.workerIds, (_, worker) => worker);
+    this.#pauseMs = new Float64Array(plan.workerIds.length);
+    this.#draws = plan.workerIds.map((_, worker) => new WorkerDraws(workload, worker, verifier));
     this.#toStart = threadOperationsMax(plan);
     this.#timedOut = recorder.failure('timeout', false, `no reply within ${plan.timeoutMs} ms`);
     this.#loop = new LoadLoop(options, {
@@ -103,7 +121,23 @@ export class PromiseLoop {
     if (dispatch !== undefined) this.#pacer = createPacer(clock, plan, options.timer!, () => this.#onDue());
   }
 
+  /** Returns the session options that belong to the worker with this index in the thread. */
+  optionsOf(worker: number): Pick<WorkerOptions, 'ownPuts' | 'resent'> {
+    return {
+      ownPuts: this.#draws[worker]!.ownPuts,
+      resent: () => {
+        if (this.#sessions.length > 0)
+          this.#recorder.retried(this.#workload.operation[worker]!, this.#intendedUs[worker]!);
+      },
+    };
+  }
+
   begin(sessions: readonly Session[]): void {
+    const [workload, verifier] = [this.#workload, this.#verifier];
+    this.#steps = sessions.map(
+      (session, worker) =>
+        new StepRunner({ worker, session, draws: this.#draws[worker]!, workload, verifier }),
+    );
     this.#sessions = sessions;
     this.#working = sessions.length;
     this.#loop.begin();
@@ -271,101 +305,31 @@ export class PromiseLoop {
 
   /** Calls the driver and returns its result, which should be an outcome or a promise of one. */
   #send(worker: number): unknown {
+    if (this.#pauseMs[worker]! > 0) return this.#sendAfterPause(worker);
     const loop = this.#loop;
-    const { name } = this.#workload.operations[this.#workload.operation[worker]!]!;
-    const steps = this.#workload.steps[this.#workload.operation[worker]!];
-    const draws = this.#draws(worker);
+    const operation = this.#workload.operation[worker]!;
+    const draws = this.#draws[worker]!;
+    const isFirst = this.#attempts[worker] === 0;
+    draws.begin(this.#owner[worker]!, isFirst);
     loop.inFlight++;
     const startedUs = this.#options.clock.nowUs();
     loop.startedUs[worker] = startedUs;
-    if (!this.#isOpen && this.#attempts[worker] === 0) this.#intendedUs[worker] = startedUs;
+    if (!this.#isOpen && isFirst) this.#intendedUs[worker] = startedUs;
+    if (this.#workload.steps[operation] !== undefined) return this.#steps[worker]!.run(operation);
     try {
-      const session = this.#sessions[worker]!;
-      if (steps === undefined) return session.run(name, draws.drawKey, draws.drawValue);
-      return this.#workload.isCas(this.#workload.operation[worker]!)
-        ? this.#runCas(worker, steps, draws)
-        : this.#runSteps(worker, steps, draws);
+      const { name } = this.#workload.operations[operation]!;
+      return this.#sessions[worker]!.run(name, draws.drawKey, draws.drawValue);
     } catch (error) {
       return crash(error);
     }
   }
 
-  /**
-   * Runs the steps of one operation on one key. A failed step or a timeout ends the operation, but a read
-   * that finds nothing does not. A `get_or_put` ends after a hit. After a miss and a successful put, it
-   * returns the outcome of the read.
-   */
-  async #runSteps(
-    worker: number,
-    steps: readonly WorkloadStep[],
-    { drawKey, drawValue }: { drawKey: DrawKey; drawValue: DrawValue },
-  ): Promise<unknown> {
-    const key = drawKey();
-    const session = this.#sessions[worker]!;
-    const isExpired = (): boolean => this.#loop.startedUs[worker] === Number.POSITIVE_INFINITY;
-    const isGetOrPut = this.#workload.isGetOrPut(this.#workload.operation[worker]!);
-    let outcome: unknown;
-    let miss: unknown;
-    for (const step of steps) {
-      if (isExpired()) return outcome;
-      if ('waitMs' in step) {
-        await new Promise<void>((resolve) => setTimeout(resolve, step.waitMs));
-        continue;
-      }
-      const { name, outcomes, step: position } = this.#workload.operations[step.operation]!;
-      const value = this.#verifier === undefined ? drawValue : () => this.#workload.value(worker);
-      const run = (): unknown => session.run(name, () => key, value);
-      const reply = await (this.#verifier?.step(worker, step.operation, run, isExpired) ?? run());
-      outcome = applyOutcomes(reply, outcomes);
-      if (!isOutcome(outcome)) return outcome;
-      // The earlier steps have taken effect and a retry would repeat them, so the failure is marked as
-      // indefinite.
-      if (outcome.kind === 'failed' && !position!.isFirst) return { ...outcome, definite: false };
-      // Discard the latency that the driver measured, because it covers only this step and omits the other
-      // steps and the waits.
-      if (outcome.kind === 'ok') outcome = { ...outcome, elapsedUs: undefined };
-      else if (outcome.kind !== 'missing') return outcome;
-      if (isGetOrPut && miss === undefined) {
-        if (!isMissing(reply) && !isMissing(outcome)) return outcome;
-        miss = outcome;
-      }
-    }
-    return miss ?? outcome;
-  }
-
-  /** Reads a key, and then writes it on the condition that it is unchanged. */
-  async #runCas(
-    worker: number,
-    steps: readonly WorkloadStep[],
-    { drawKey }: { drawKey: DrawKey },
-  ): Promise<unknown> {
-    const key = drawKey();
-    const session = this.#sessions[worker]!;
-    const isExpired = (): boolean => this.#loop.startedUs[worker] === Number.POSITIVE_INFINITY;
-    const request = async (index: number, expected?: Buffer | null): Promise<unknown> => {
-      const { operation } = steps[index] as { operation: number };
-      const { name, outcomes } = this.#workload.operations[operation]!;
-      const run = async (): Promise<unknown> => {
-        const reply = await session.run(
-          name,
-          () => key,
-          () => this.#workload.value(worker),
-          expected,
-        );
-        return expected !== undefined && isMissing(reply) ? { kind: 'mismatch' } : reply;
-      };
-      return applyOutcomes(
-        await (this.#verifier?.step(worker, operation, run, isExpired) ?? run()),
-        outcomes,
-      );
-    };
-    const read = await request(0);
-    if (isExpired() || !isOutcome(read) || (read.kind !== 'ok' && read.kind !== 'missing')) return read;
-    const expected = read.kind === 'ok' ? read.value : null;
-    if (expected === undefined) return { kind: 'failed', ...casWithoutValue };
-    const outcome = await request(expected === null ? casCreateStep : casReplaceStep, expected);
-    // A latency that the driver measured would omit the read.
-    return isOutcome(outcome) && outcome.kind === 'ok' ? { ...outcome, elapsedUs: undefined } : outcome;
+  async #sendAfterPause(worker: number): Promise<unknown> {
+    this.#loop.inFlight++;
+    await sleep(this.#pauseMs[worker]);
+    this.#loop.inFlight--;
+    this.#pauseMs[worker] = 0;
+    return this.#send(worker);
   }
 
   /** Handles the result that the driver returned for an attempt. */
@@ -381,6 +345,11 @@ export class PromiseLoop {
     }
     loop.startedUs[worker] = Number.POSITIVE_INFINITY;
     loop.inFlight--;
+    if (this.#cancelledUs.size > 0 && this.#cancelledUs.delete(worker)) {
+      if (this.#followingOf(returned) !== 'stop') return this.#fail(worker, this.#timedOut);
+      this.#countFailure(worker, this.#timedOut);
+      return 'stop';
+    }
     const operation = this.#workload.operation[worker]!;
     const serviceUs = loop.nowUs - startedUs;
     // Each step was verified and counted when it ended.
@@ -394,44 +363,59 @@ export class PromiseLoop {
   }
 
   #record(worker: number, returned: unknown, serviceUs: number): Following {
-    const outcome = isOutcome(returned) ? returned : driverBug(returned);
+    let outcome: Outcome = isOutcome(returned) ? returned : driverBug(returned);
     const recorder = this.#recorder;
+    if (outcome.kind === 'failed') {
+      const { code, definite = false, message = code } = outcome;
+      if (code !== ownPutMissing.code || keepsOwnPuts(this.#options.plan))
+        return this.#fail(worker, recorder.failure(code, definite, message));
+      outcome = { kind: 'missing' };
+    }
     const operation = this.#workload.operation[worker]!;
     const { nowUs } = this.#loop;
     const intendedUs = this.#intendedUs[worker]!;
     const responseUs = nowUs - intendedUs;
-    switch (outcome.kind) {
-      case 'ok': {
-        this.#recording?.add(worker, intendedUs);
-        const { units = 1, elapsedUs = serviceUs } = outcome;
-        // The response time still includes the wait before the request was sent.
-        recorder.ok(operation, units, responseUs - serviceUs + elapsedUs, elapsedUs, nowUs);
-        return 'next';
-      }
-      case 'missing':
-        this.#recording?.add(worker, intendedUs);
-        recorder.ok(operation, 1, responseUs, serviceUs, nowUs);
-        recorder.missing(operation, responseUs, nowUs);
-        return 'next';
-      case 'mismatch':
-        this.#recording?.add(worker, intendedUs);
-        recorder.ok(operation, 1, responseUs, serviceUs, nowUs);
-        recorder.mismatched(operation, responseUs, nowUs);
-        return 'next';
-      case 'failed': {
-        const { code, definite = false, message = code } = outcome;
-        if (this.#isRetried(worker, definite)) {
-          recorder.retried(operation, intendedUs);
-          return 'retry';
-        }
-        this.#recording?.add(worker, intendedUs);
-        recorder.failed(operation, recorder.failure(code, definite, message), responseUs, nowUs);
-        this.#loop.failed(code === 'crash');
-        return 'next';
-      }
-      default:
-        return this.#followingOf(outcome);
+    if (outcome.kind === 'ok') {
+      const { units = 1, elapsedUs = serviceUs } = outcome;
+      // The response time still includes the wait before the request was sent.
+      recorder.ok(operation, units, responseUs - serviceUs + elapsedUs, elapsedUs, nowUs);
+    } else if (outcome.kind === 'missing' || outcome.kind === 'mismatch') {
+      recorder.ok(operation, 1, responseUs, serviceUs, nowUs);
+      countReply(
+        recorder,
+        operation,
+        outcome.kind === 'missing' ? ticketMissing : ticketMismatch,
+        nowUs - responseUs,
+      );
+    } else return this.#followingOf(outcome);
+    this.#recording?.add(worker, intendedUs);
+    return 'next';
+  }
+
+  /** Retries the worker's operation or counts its failure. */
+  #fail(worker: number, failure: number): Following {
+    const pauseMs = this.#retryPauseMs(worker, failure);
+    if (pauseMs === noRetry) {
+      this.#countFailure(worker, failure);
+      return 'next';
     }
+    this.#pauseMs[worker] = pauseMs;
+    this.#attempts[worker]! += 1;
+    this.#recorder.retried(this.#workload.operation[worker]!, this.#intendedUs[worker]!);
+    return 'retry';
+  }
+
+  #retryPauseMs(worker: number, failure: number): number {
+    if (this.#loop.isEnding) return noRetry;
+    return retryPauseMs(this.#options.plan.retries, this.#attempts[worker]!, this.#recorder.kindOf(failure));
+  }
+
+  #countFailure(worker: number, failure: number): void {
+    const { nowUs } = this.#loop;
+    const intendedUs = this.#intendedUs[worker]!;
+    this.#recording?.add(worker, intendedUs);
+    this.#recorder.failed(this.#workload.operation[worker]!, failure, nowUs - intendedUs, nowUs);
+    this.#loop.failed(this.#recorder.kindOf(failure).code === 'crash');
   }
 
   /** Decides whether the worker continues after an outcome that is not counted in the statistics. */
@@ -441,55 +425,31 @@ export class PromiseLoop {
     return returned.kind === 'stop' || returned.kind === 'abort' ? 'stop' : 'next';
   }
 
-  #isRetried(worker: number, definite: boolean): boolean {
-    const { max, on } = this.#options.plan.retries;
-    if (this.#attempts[worker]! >= max || this.#loop.isEnding || (on === 'definite' && !definite))
-      return false;
-    this.#attempts[worker]! += 1;
-    return true;
-  }
-
-  /** Counts the operation as a timeout. Its worker stays busy until the driver returns. */
+  /**
+   * Cancels a request that has timed out. Its worker stays busy until the driver returns. The timeout is
+   * counted at once unless it will be retried, because a driver without `cancel` may never return.
+   */
   #expire(worker: number): void {
     const loop = this.#loop;
-    const operation = this.#workload.operation[worker]!;
-    this.#verifier?.expired(worker, operation, loop.startedUs[worker]!);
-    loop.giveUp(worker);
-    this.#recording?.add(worker, this.#intendedUs[worker]!);
-    const responseUs = loop.nowUs - this.#intendedUs[worker]!;
-    this.#recorder.failed(operation, this.#timedOut, responseUs, loop.nowUs);
+    const cancelledUs = this.#cancelledUs.get(worker);
+    if (cancelledUs !== undefined) {
+      if (loop.nowUs - cancelledUs > cancelUsMax) this.#giveUp(worker);
+      return;
+    }
+    this.#verifier?.expired(worker, this.#workload.operation[worker]!, loop.startedUs[worker]!);
+    this.#steps[worker]!.expire();
     try {
       this.#sessions[worker]!.cancel?.();
     } catch {
-      // Ignore the error. The operation already counts as failed, and an error in the driver must not end the
-      // run.
+      // The operation has timed out in any case, and an error in the driver must not end the run.
     }
-    loop.failed(false);
+    if (this.#retryPauseMs(worker, this.#timedOut) === noRetry) this.#giveUp(worker);
+    else this.#cancelledUs.set(worker, loop.nowUs);
   }
 
-  /**
-   * Returns the functions through which the driver gets keys and values. The first key and value were
-   * generated before timing of the operation started. Further ones are generated on demand.
-   */
-  #draws(worker: number): { drawKey: () => number | Buffer; drawValue: () => Buffer } {
-    const workload = this.#workload;
-    const owner = this.#owner[worker]!;
-    const isVerified = this.#verifier !== undefined;
-    let keyTaken = false;
-    let valueTaken = false;
-    return {
-      drawKey: () => {
-        if (keyTaken && isVerified) throw new Error(`${onlyOne} key`);
-        if (keyTaken) return workload.drawKey(worker, owner);
-        keyTaken = true;
-        return workload.key(worker);
-      },
-      drawValue: () => {
-        if (valueTaken && isVerified) throw new Error(`${onlyOne} value`);
-        if (valueTaken) return workload.drawValue(worker, owner);
-        valueTaken = true;
-        return workload.value(worker);
-      },
-    };
+  #giveUp(worker: number): void {
+    this.#cancelledUs.delete(worker);
+    this.#loop.giveUp(worker);
+    this.#countFailure(worker, this.#timedOut);
   }
 }

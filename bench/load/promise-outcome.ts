@@ -5,10 +5,8 @@ import type { Outcome } from '../config/driver.js';
 import { missingFailure, missingReply, type Outcomes } from '../workload/custom-commands/outcomes.js';
 import type { LoadClock } from './load-loop.js';
 import type { AttemptEnd, OperationRecorder } from './operation-recorder.js';
+import { noStep, ownPutMissing } from './operation-rules.js';
 import type { Workload } from './workload.js';
-
-/** Marks a worker that is between two steps or in a wait. */
-const noStep = -1;
 
 /**
  * Reports each operation, or each of its steps, to the recorder. An operation that times out is reported
@@ -18,7 +16,7 @@ export class PromiseVerifier {
   readonly #recorder: OperationRecorder;
   readonly #workload: Workload;
   readonly #clock: LoadClock;
-  /** For each worker: the operation of its current step, and when that step started. */
+  /** For each worker: the operation of its current step (`noStep` between steps), and when that step started. */
   readonly #stepOperation: number[] = [];
   readonly #stepCallUs: number[] = [];
 
@@ -72,7 +70,7 @@ export class PromiseVerifier {
       end = deletion === null ? 'no effect' : 'ok';
     } else if (outcome.kind === 'missing') end = 'missing';
     else if (outcome.kind === 'mismatch') end = 'mismatch';
-    else if (outcome.kind === 'failed' && outcome.code === 'own_put_missing') end = 'missing';
+    else if (outcome.kind === 'failed' && outcome.code === ownPutMissing.code) end = 'missing';
     else if (outcome.kind === 'failed' && outcome.definite === true) end = 'no effect';
     this.#recorder.ended(worker, operation, times, end);
   }

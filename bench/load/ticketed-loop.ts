@@ -16,12 +16,23 @@ import {
 import { missingFailure, missingReply } from '../workload/custom-commands/outcomes.js';
 import { exhausted } from '../workload/generators/index.js';
 import type { Dispatch } from '../workload/schedule/index.js';
-import { casCreateStep, casReplaceStep, casWithoutValue, ExpectedValues } from './atomic-operations.js';
+import { casWithoutValue, ExpectedValues } from './atomic-operations.js';
 import { BusyPoll } from './busy-poll.js';
 import { progressOf } from './dispatch-load.js';
 import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
 import type { AttemptEnd, OperationRecorder } from './operation-recorder.js';
+import {
+  cancelUsMax,
+  countReply,
+  followsEffects,
+  keepsOwnPuts,
+  noRetry,
+  noStep,
+  ownPutMissing,
+  retryPauseMs,
+  stepAfter,
+} from './operation-rules.js';
 import { createPacer, type Pacer, type WakeTimer } from './pacer.js';
 import { ReplyBatching } from './reply-batching.js';
 import type { TraceRecorder } from './trace-recorder.js';
@@ -36,11 +47,6 @@ import type { Workload, WorkloadStep } from './workload.js';
  * workers by about a sixth.
  */
 const batchMin = 64;
-
-/**
- * How long a session may take to cancel a request. After that, the loop counts the timeout and stops waiting.
- */
-const cancelUsMax = 2_000_000;
 
 /**
  * The timeout states of an operation: not timed out, being cancelled, or counted as a timeout because
@@ -135,6 +141,7 @@ export class TicketedLoop implements TicketedContext {
   readonly #remembersPuts: boolean;
   readonly #isPut: Uint8Array;
   readonly #hasOutcomes: boolean;
+  /** The result to count when a worker does not find a key that it has written. */
   readonly #ownMissing: number;
   readonly #timedOut: number;
 
@@ -201,7 +208,8 @@ export class TicketedLoop implements TicketedContext {
     this.#remembersPuts = workload.remembersPuts;
     this.#isPut = Uint8Array.from(workload.operations, ({ kind }) => (kind === 'put' ? 1 : 0));
     this.#hasOutcomes = workload.operations.some(({ outcomes }) => outcomes !== undefined);
-    this.#ownMissing = this.#ownMissingResult();
+    const { code, definite, message } = ownPutMissing;
+    this.#ownMissing = keepsOwnPuts(plan) ? this.failure(code, definite, message) : ticketMissing;
     this.#timedOut = this.failure('timeout', false, `no reply within ${plan.timeoutMs} ms`);
   }
 
@@ -213,15 +221,6 @@ export class TicketedLoop implements TicketedContext {
       if (this.#isCasRead(ticket)) expected.keep(ticket, source, start, end);
       verifier?.saw(ticket, source, start, end);
     };
-  }
-
-  /**
-   * Returns the result to count when a worker does not find a key that it has written. That is a failure,
-   * unless keys have a TTL and may have expired.
-   */
-  #ownMissingResult(): number {
-    if (this.options.ttlMs !== undefined) return ticketMissing;
-    return this.failure('own_put_missing', true, 'a worker did not find a key that it had put');
   }
 
   begin(session: TicketedSession): void {
@@ -301,15 +300,11 @@ export class TicketedLoop implements TicketedContext {
     if (this.#verifier !== undefined) this.#verify(ticket, operation, result);
     if (this.#hasOutcomes && result !== ticketOk && result !== ticketMismatch && expiry === inTime)
       result = this.#applyOutcomes(ticket, operation, result);
-    if (result < ticketFailed) {
-      if (!this.#workload.isGetOrPut(operation)) {
-        if (this.#startNextStep(ticket, operation, result)) return;
-      } else if (this.#step[ticket] !== 0) result = this.#readResult[ticket]!;
-      else if (result === ticketMissing || reported === ticketMissing) {
-        this.#readResult[ticket] = result;
-        this.#startNextStep(ticket, operation, result);
+    if (result < ticketFailed && this.#workload.steps[operation] !== undefined) {
+      if (this.#step[ticket] === 0) this.#readResult[ticket] = result;
+      if (this.#startNextStep(ticket, operation, result === ticketMissing || reported === ticketMissing))
         return;
-      }
+      if (this.#workload.isGetOrPut(operation)) result = this.#readResult[ticket]!;
     }
     if (result >= ticketFailed) result = this.#failSteps(ticket, operation, result);
     if (result === ticketMissing && this.#workload.isOwn(operation)) result = this.#ownMissing;
@@ -319,8 +314,7 @@ export class TicketedLoop implements TicketedContext {
     this.#recording?.add(ticket, loop.nowUs - responseUs);
     if (result < ticketFailed) {
       this.#recorder.ok(operation, 1, responseUs, serviceUs, loop.nowUs);
-      if (result === ticketMissing) this.#recorder.missing(operation, responseUs, loop.nowUs);
-      else if (result === ticketMismatch) this.#recorder.mismatched(operation, responseUs, loop.nowUs);
+      if (result !== ticketOk) countReply(this.#recorder, operation, result, loop.nowUs - responseUs);
       else if (this.#remembersPuts && this.#isPut[operation] === 1) {
         this.#workload.addOwn(this.#owner[ticket]!, this.keyIntegers[ticket]!);
       }
@@ -370,9 +364,8 @@ export class TicketedLoop implements TicketedContext {
       this.#session!.abandon(ticket);
       this.#hasUnsentSteps = true;
     }
-    const step = steps[index]!;
-    const isFirst = 'operation' in step && this.operations[step.operation]!.step!.isFirst;
-    return isFirst ? result : ticketFailed + this.#recorder.indefinite(result - ticketFailed);
+    if (!followsEffects(this.#workload, operation, index)) return result;
+    return ticketFailed + this.#recorder.indefinite(result - ticketFailed);
   }
 
   /** Applies the user's `outcomes` rules to a result. */
@@ -381,7 +374,7 @@ export class TicketedLoop implements TicketedContext {
     const { outcomes } =
       this.operations[step !== undefined && 'operation' in step ? step.operation : operation]!;
     const isMissing = result === ticketMissing;
-    const kind = outcomes?.[isMissing ? missingReply : this.#recorder.codeOf(result - ticketFailed)];
+    const kind = outcomes?.[isMissing ? missingReply : this.#recorder.kindOf(result - ticketFailed).code];
     if (kind === 'ok') return ticketOk;
     if (kind === 'missing') return ticketMissing;
     const { code, definite, message } = missingFailure;
@@ -490,7 +483,7 @@ export class TicketedLoop implements TicketedContext {
     if (result === ticketMissing) end = 'missing';
     else if (result === ticketMismatch) end = 'mismatch';
     else if (result >= ticketFailed)
-      end = this.#recorder.isDefinite(result - ticketFailed) ? 'no effect' : 'unknown';
+      end = this.#recorder.kindOf(result - ticketFailed).definite ? 'no effect' : 'unknown';
     const { startedUs, nowUs } = this.#loop;
     const step = this.#workload.steps[operation]?.[this.#step[ticket]!];
     if (step === undefined)
@@ -514,18 +507,12 @@ export class TicketedLoop implements TicketedContext {
     if (this.#unsentCount >= this.#flushAt) this.settled();
   }
 
-  /** Starts the step that follows one with this result. Returns false if there is none. */
-  #startNextStep(ticket: number, operation: number, result: number): boolean {
-    const steps = this.#workload.steps[operation];
-    if (steps === undefined) return false;
-    let next = this.#step[ticket]! + 1;
-    if (this.#workload.isCas(operation)) {
-      if (!this.#isCasRead(ticket)) return false;
-      next = result === ticketMissing ? casCreateStep : casReplaceStep;
-    }
+  /** Starts the step that follows a successful one. Returns false if there is none. */
+  #startNextStep(ticket: number, operation: number, hasMissed: boolean): boolean {
+    const next = stepAfter(this.#workload, operation, this.#step[ticket]!, hasMissed);
+    if (next === noStep) return false;
     this.#step[ticket] = next;
-    if (next >= steps.length) return false;
-    this.#startStep(ticket, steps[next]!);
+    this.#startStep(ticket, this.#workload.steps[operation]![next]!);
     return true;
   }
 
@@ -542,21 +529,30 @@ export class TicketedLoop implements TicketedContext {
     const timer = setTimeout(() => {
       this.#waits.delete(ticket);
       // A wait is never the last step, so there is always a next step to start.
-      this.#startNextStep(ticket, this.#workload.operation[ticket]!, ticketOk);
+      this.#startNextStep(ticket, this.#workload.operation[ticket]!, false);
       this.settled();
     }, step.waitMs);
     this.#waits.set(ticket, timer);
   }
 
   #isRetried(ticket: number, operation: number, result: number): boolean {
-    const { max, on } = this.#retries;
-    if (this.#attempts[ticket]! >= max || this.#loop.isEnding || result === this.#ownMissing) return false;
-    if (on === 'definite' && !this.#recorder.isDefinite(result - ticketFailed)) return false;
+    if (this.#loop.isEnding) return false;
+    const failure = this.#recorder.kindOf(result - ticketFailed);
+    const pauseMs = retryPauseMs(this.#retries, this.#attempts[ticket]!, failure);
+    if (pauseMs === noRetry) return false;
     this.#attempts[ticket]! += 1;
     this.#recorder.retried(operation, this.#intendedUs[ticket]!);
-    this.#submit(ticket, operation);
+    // The attempt has ended, so it can no longer time out.
+    this.#loop.startedUs[ticket] = Number.POSITIVE_INFINITY;
+    if (pauseMs === 0) this.#submit(ticket, operation);
+    else setTimeout(this.#retryAfterPause, pauseMs, ticket);
     return true;
   }
+
+  readonly #retryAfterPause = (ticket: number): void => {
+    this.#submit(ticket, this.#workload.operation[ticket]!);
+    this.settled();
+  };
 
   #expire(ticket: number): void {
     const { nowUs } = this.#loop;

@@ -26,6 +26,8 @@ export interface LoadOutcome {
   ok: number;
   /** The number of successful operations that found nothing. */
   missing: number;
+  /** The number of failed attempts that were repeated. */
+  retried: number;
   /** The first failure, which stopped the load. */
   failure?: { operation: string; reason: string };
   /** The reason that the driver gave for aborting the load. */
@@ -38,7 +40,7 @@ export function busyWorkers({ concurrentWorkers }: BenchPlan): number {
 }
 
 /**
- * Runs `load` against the plan's store at maximum speed, and stops at the first failure. Returns undefined if
+ * Runs `load` against the plan's store at maximum speed, and stops at the first failure that retries do not overcome. Returns undefined if
  * interrupted before the start. Rejects with the driver's error if the driver cannot be opened.
  */
 export async function runUnmeasured(
@@ -61,7 +63,8 @@ export async function runUnmeasured(
     record: false,
     ...load,
   };
-  const outcome: LoadOutcome = { ok: 0, missing: 0 };
+  loadPlan.retries = retriesOf(loadPlan, audit !== undefined);
+  const outcome: LoadOutcome = { ok: 0, missing: 0, retried: 0 };
   const threads = new LoadThreads({
     plan: loadPlan,
     driver,
@@ -69,9 +72,10 @@ export async function runUnmeasured(
     ...(audit && { audit }),
     events: {
       onWindow: (_thread, { measured: { operations, errors } }) => {
-        for (const { ok, missing } of operations) {
+        for (const { ok, missing, retried } of operations) {
           outcome.ok += ok;
           outcome.missing += missing;
+          outcome.retried += retried;
         }
         const [first] = errors;
         if (first === undefined) return;
@@ -96,4 +100,15 @@ export async function runUnmeasured(
     signal.removeEventListener('abort', stop);
     await terminateInTime(threads);
   }
+}
+
+/**
+ * An unmeasured load waits out transient failures, as an application's client would. The final reads are the
+ * exception: they retry in rounds on new connections, which also gets past an endpoint that is gone.
+ */
+function retriesOf({ retries, operations, verify }: BenchPlan, isAudit: boolean): LoadPlan['retries'] {
+  if (isAudit) return retries;
+  // A custom command may not be idempotent, and a verified history must not contain one value twice.
+  const isRepeatable = verify === undefined && operations.every(({ command }) => command === undefined);
+  return { max: retries.max, on: isRepeatable ? 'any' : retries.on, backsOff: true };
 }

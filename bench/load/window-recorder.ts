@@ -14,6 +14,7 @@ import {
   type ThreadReport,
   type WindowReport,
 } from './load-plan.js';
+import { ownPutMissing } from './operation-rules.js';
 
 interface WindowRecorderOptions {
   operations: number;
@@ -100,12 +101,8 @@ export class WindowRecorder {
     return this.failure(code, false, example);
   }
 
-  codeOf(failure: number): string {
-    return this.#failures[failure]!.code;
-  }
-
-  isDefinite(failure: number): boolean {
-    return this.#failures[failure]!.definite;
+  kindOf(failure: number): Readonly<Failure> {
+    return this.#failures[failure]!;
   }
 
   /** Records a successful operation that completed at `nowUs`. */
@@ -120,19 +117,19 @@ export class WindowRecorder {
   }
 
   /** Call this after `ok` for a read that found nothing. */
-  missing(operation: number, responseUs: number, nowUs: number): void {
-    this.#phaseOf(nowUs - responseUs).missing[operation]! += 1;
+  missing(operation: number, intendedUs: number): void {
+    this.#phaseOf(intendedUs).missing[operation]! += 1;
   }
 
   /** Call this after `ok` for a `cas` whose comparison failed. */
-  mismatched(operation: number, responseUs: number, nowUs: number): void {
-    this.#phaseOf(nowUs - responseUs).mismatched[operation]! += 1;
+  mismatched(operation: number, intendedUs: number): void {
+    this.#phaseOf(intendedUs).mismatched[operation]! += 1;
   }
 
   failed(operation: number, failure: number, responseUs: number, nowUs: number): void {
     this.#phaseOf(nowUs - responseUs).fail(operation, failure, responseUs);
     // A store that answers that a key is missing has lost data, but it is available.
-    if (this.codeOf(failure) === 'own_put_missing') this.#slices?.ok(nowUs, responseUs, 0, operation);
+    if (this.kindOf(failure).code === ownPutMissing.code) this.#slices?.ok(nowUs, responseUs, 0, operation);
     else this.#slices?.failed(nowUs, responseUs, operation);
   }
 

@@ -1,7 +1,13 @@
 // A test harness that runs the load loops in this thread against scripted drivers, and helpers to inspect
 // their windows.
 import { expect } from 'vitest';
-import { type Session, type TicketedContext, type TicketedSession, ticketOk } from '../config/driver.js';
+import {
+  type Session,
+  type TicketedContext,
+  type TicketedSession,
+  ticketOk,
+  type WorkerOptions,
+} from '../config/driver.js';
 import { createDispatch, ScheduleMeter } from '../load/dispatch-load.js';
 import { LoadClock, monotonicUs } from '../load/load-loop.js';
 import {
@@ -112,16 +118,15 @@ function timeoutTimer(clock: LoadClock): WakeTimer {
 
 export function runPromises(
   changes: Partial<LoadPlan>,
-  open: (worker: number, workload: Workload) => Session,
+  open: (worker: number, options: Pick<WorkerOptions, 'ownPuts' | 'resent'>) => Session,
   onBegin: (loop: PromiseLoop) => void = () => {},
 ): Promise<LoopResult> {
   const plan = { ...basePlan, ...changes };
   const windows: WindowReport[] = [];
   const parts = partsFor(plan, windows);
-  const { workload } = parts;
   return new Promise((resolve) => {
     const loop = new PromiseLoop({ ...parts, onEnd: (end, reason) => resolve({ end, reason, windows }) });
-    loop.begin(plan.workerIds.map((_, worker) => open(worker, workload)));
+    loop.begin(plan.workerIds.map((_, worker) => open(worker, loop.optionsOf(worker))));
     onBegin(loop);
   });
 }

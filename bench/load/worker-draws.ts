@@ -1,0 +1,82 @@
+// The keys and values that a driver's `run` asks for. A retry gets the same ones again, in the same order: a
+// request for another key would be a new operation, and its success would hide the failure.
+import type { DrawKey, DrawValue, WorkerOptions } from '../config/driver.js';
+import type { OperationRecorder } from './operation-recorder.js';
+import type { Workload } from './workload.js';
+
+/** Verification records one key and one value per operation, so a driver that asks for more gets this error. */
+const onlyOne = 'in a verified run, an operation may generate only one';
+
+/** The results of a generator during one operation, which can be read again from the start. */
+class Drawn<T> {
+  readonly #generate: (index: number) => T;
+  readonly #items: T[] = [];
+  #count = 0;
+  #next = 0;
+
+  constructor(generate: (index: number) => T) {
+    this.#generate = generate;
+  }
+
+  take(): T {
+    if (this.#next === this.#count) {
+      this.#items[this.#count] = this.#generate(this.#count);
+      this.#count++;
+    }
+    return this.#items[this.#next++]!;
+  }
+
+  rewind(isNewOperation: boolean): void {
+    this.#next = 0;
+    if (isNewOperation) this.#count = 0;
+  }
+}
+
+/**
+ * The first key and value of an operation were generated before its timing started. Further ones are
+ * generated on demand.
+ */
+export class WorkerDraws {
+  readonly drawKey: DrawKey = () => this.#keys.take();
+  readonly drawValue: DrawValue = () => this.#values.take();
+  readonly ownPuts: WorkerOptions['ownPuts'];
+  readonly #keys: Drawn<number | Buffer>;
+  readonly #values: Drawn<Buffer>;
+  readonly #picks: Drawn<number | undefined>;
+  /** The worker whose random streams generate the current operation. */
+  #owner: number;
+
+  constructor(workload: Workload, worker: number, verifier: OperationRecorder | undefined) {
+    this.#owner = worker;
+    this.#keys = new Drawn((index) => {
+      if (index === 0) return workload.key(worker);
+      if (verifier !== undefined) throw new Error(`${onlyOne} key`);
+      return workload.drawKey(worker, this.#owner);
+    });
+    this.#values = new Drawn((index) => {
+      if (index === 0) return workload.value(worker);
+      if (verifier !== undefined) throw new Error(`${onlyOne} value`);
+      return workload.drawValue(worker, this.#owner);
+    });
+    this.#picks = new Drawn(() => workload.pickOwn(worker));
+    this.ownPuts = {
+      add: (key) => workload.addOwn(worker, key),
+      pick: () => {
+        const key = this.#picks.take();
+        if (key === undefined) return undefined;
+        // Recordings and verification need the key that the operation used.
+        workload.keyIntegers[worker] = key;
+        verifier?.picked(worker, key);
+        return key;
+      },
+    };
+  }
+
+  /** Call this before each attempt. */
+  begin(owner: number, isNewOperation: boolean): void {
+    this.#owner = owner;
+    this.#keys.rewind(isNewOperation);
+    this.#values.rewind(isNewOperation);
+    this.#picks.rewind(isNewOperation);
+  }
+}
