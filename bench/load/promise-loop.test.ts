@@ -224,7 +224,12 @@ describe('the promise loop', () => {
 
   test('gives a retry the same keys and values, however many the driver asks for', async () => {
     const attempts: string[] = [];
-    const plan: Partial<LoadPlan> = { workerIds: [1], operationsMax: 5, durationMs: 60_000, keyGenerator: ['uniform_int', 1e9] };
+    const plan: Partial<LoadPlan> = {
+      workerIds: [1],
+      operationsMax: 5,
+      durationMs: 60_000,
+      keyGenerator: ['uniform_int', 1e9],
+    };
     await runPromises({ ...plan, retries: { max: 1, on: 'any' } }, () => ({
       run: (_, key, value) => {
         attempts.push([key(), key(), key(), value().toString('hex'), value().toString('hex')].join());
