@@ -112,6 +112,8 @@ export interface WorkerOptions extends DriverOptions {
     /** Picks uniformly from the distinct keys added. Returns undefined if there are none. */
     pick(): number | undefined;
   };
+  /** Call this whenever `run` sends a request again, as after a redirect. The results count it as a retry. */
+  readonly resent?: () => void;
 }
 
 /**

@@ -23,7 +23,7 @@ export async function preloadStore(context: LoadContext & { note(line: string): 
     ...(command !== undefined && { verify: undefined }),
   });
   if (loaded === undefined) return;
-  const { ok, failure, abortReason } = loaded;
+  const { ok, retried, failure, abortReason } = loaded;
   if (abortReason !== undefined)
     throw new RkvError(`the driver aborted the load (${abortReason}); nothing was measured`);
   if (failure !== undefined)
@@ -31,5 +31,6 @@ export async function preloadStore(context: LoadContext & { note(line: string): 
       `loading failed after ${formatCount(ok)} records (${failure.reason}); nothing was measured`,
     );
   const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-  if (!signal.aborted) note(`Loaded ${formatCount(ok)} records in ${seconds} s.`);
+  const retries = retried > 0 ? `; ${formatCount(retried)} failed attempts were retried` : '';
+  if (!signal.aborted) note(`Loaded ${formatCount(ok)} records in ${seconds} s${retries}.`);
 }
