@@ -2,16 +2,30 @@
 import { counted, oneLine } from './format.js';
 import type { Verification } from './schema.js';
 
+export function suspectText(reads: number): string {
+  return `${counted(reads, 'read')} missed a write that was then overwritten, so it was either late or lost`;
+}
+
 /** Lists the parts of the run that were not checked. Any of them could hide a violation. */
 export function gapsIn(guarantee: string, verification: Verification): string[] {
-  const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence, counters } = verification;
+  const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence, counters, writeOnce } =
+    verification;
   const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';
-  const { unexplainedKeys = 0, collidingKeys = 0 } = evidence ?? {};
+  const { unexplainedKeys = 0, collidingKeys = 0, suspectReads = 0 } = evidence ?? {};
+  const { acknowledged = 0, unread = 0, problem, readProblem = 'their final reads failed' } = writeOnce ?? {};
   const unattributed = (violations.corrupt ?? 0) + (violations.phantom ?? 0);
   const gaps: [applies: boolean, reason: string][] = [
     [
       audit.unread > 0 && !isSessionGuarantee,
       `${audit.unread.toLocaleString('en-US')} of ${counted(audit.keys, 'key')} went unchecked: ${oneLine(audit.problem ?? audit.skipped ?? 'their final reads failed')}`,
+    ],
+    [
+      unread > 0 && audit.unread === 0 && (guarantee === 'no-lost-writes' || guarantee === 'linearizable'),
+      `${unread.toLocaleString('en-US')} of ${counted(acknowledged, 'write-once key')} went unchecked: ${oneLine(readProblem)}`,
+    ],
+    [
+      suspectReads > 0 && problem !== undefined && guarantee === 'no-lost-writes',
+      `${suspectText(suspectReads)} (no write-once keys: ${problem})`,
     ],
     [
       counters?.checked === 0 && audit.skipped !== null && audit.unread === 0 && !isSessionGuarantee,

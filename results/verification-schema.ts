@@ -11,7 +11,7 @@ const proofSchema = z.object({
   /** In call order. Times count from the start of the run. */
   operations: z.array(
     z.object({
-      /** Such as `client 3`, `preload` or `final read`. */
+      /** Such as `client 3`, `preload`, `write-once` or `final read`. */
       client: z.string(),
       /** A `failed cas` is one whose comparison failed. */
       f: z.enum(['read', 'write', 'delete', 'cas', 'failed cas', 'incr']),
@@ -74,7 +74,25 @@ export const verificationSchema = z.object({
     unsupported: z.literal(true).optional(),
     /** Why some keys stayed unread. */
     problem: z.string().optional(),
+    /** Further keys that were read, because the run tried to write them without an acknowledgement. Omitted if none. */
+    attempted: z.object({ keys: z.number().int(), unread: z.number().int() }).optional(),
   }),
+  /**
+   * The keys that were written only once, beside the load. `lostWrites` and `violations` include them, and the other
+   * counts do not.
+   */
+  writeOnce: z
+    .object({
+      acknowledged: z.number().int(),
+      /** Acknowledged keys that could not be read after the run, and those that were gone. */
+      unread: z.number().int(),
+      lost: z.number().int(),
+      /** Why there were none, or why they do not cover the whole run. */
+      problem: z.string().optional(),
+      /** Why some stayed unread. */
+      readProblem: z.string().optional(),
+    })
+    .optional(),
   /** Counts of the reads that could have revealed a violation, and of the keys that could not be checked. */
   evidence: z
     .object({
@@ -85,6 +103,8 @@ export const verificationSchema = z.object({
       repeatedReads: z.number().int(),
       /** Keys that, after an acknowledged put, held a value that is either corrupt or from before the run. */
       unexplainedKeys: z.number().int(),
+      /** Reads during the run that missed a value which no later read returned either. Omitted if there were none. */
+      suspectReads: z.number().int().optional(),
       /** Keys that share their hash with another key. */
       collidingKeys: z.number().int(),
     })

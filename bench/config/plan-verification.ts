@@ -35,6 +35,8 @@ export interface PlannedVerification {
   hasDeletes: boolean;
   /** The guarantees that the store must meet. */
   expect: readonly Expectation[];
+  /** Write-once keys per second. Omitted unless it was configured; plan-write-once.ts has the default. */
+  writeOnceRate?: number;
   /** Set when the run starts. */
   scope?: ValueScope;
 }
@@ -55,13 +57,19 @@ export function planVerification(
   { forgetsAtClose }: Pick<Driver, 'forgetsAtClose'>,
 ): PlannedVerification | undefined {
   if (given === undefined || given === false) return undefined;
-  const { operationsMax = operationsMaxDefault, bodyShare = 1, expect } = given === true ? {} : given;
+  const {
+    operationsMax = operationsMaxDefault,
+    bodyShare = 1,
+    expect,
+    writeOnceRate,
+  } = given === true ? {} : given;
   return {
     operationsMax,
     bodyShare,
     keysAreBytes: areBytes(plan) || counterGenerators(plan).length > 0,
     hasDeletes: plan.operations.some((one) => askedOf(one).includes('delete')),
     expect: [expect ?? (forgetsAtClose === true ? 'integrity' : expectDefault)].flat(),
+    ...(writeOnceRate !== undefined && { writeOnceRate }),
   };
 }
 

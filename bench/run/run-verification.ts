@@ -4,20 +4,27 @@ import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedVerification } from '../config/plan-verification.js';
+import { writeOnceRate } from '../config/plan-write-once.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { monotonicUs } from '../load/load-loop.js';
-import { keyLengthBytes, type OperationsReport, operationNumbers, valueDefects } from '../load/load-plan.js';
-import { auditorNumber, kindBadValue, kindCount, kindIncrement } from '../load/operation-recorder.js';
+import { type OperationsReport, operationNumbers, valueDefects } from '../load/load-plan.js';
+import {
+  auditorNumber,
+  kindBadValue,
+  kindCount,
+  kindIncrement,
+  kindRefused,
+} from '../load/operation-recorder.js';
 import type { LoadContext } from '../load/unmeasured-load.js';
 import {
   Counters,
   checkHistory,
   corruptReadProof,
   corruptValueId,
-  gapsIn,
   History,
   type HistoryOperation,
   hashKey,
+  historyNotes,
   isEarlierValue,
   KeyNames,
   kindRead,
@@ -31,7 +38,9 @@ import {
 } from '../verify/index.js';
 import { countersOf } from './counters-of.js';
 import { type FinalReadsContext, readBack } from './read-back.js';
+import { forEachRecord } from './recorded-operations.js';
 import { writeHistory } from './write-history.js';
+import { WriteOnceKeys } from './write-once-keys.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 
@@ -46,6 +55,8 @@ const interrupted = 'the run was interrupted';
  * verification.
  */
 const corruptReadsMax = 1000;
+/** The maximum number of keys that are read after the run only because the store refused to write them. */
+const refusedKeysMax = 1_000_000;
 
 export class RunVerification {
   readonly #plan: PlannedVerification;
@@ -60,6 +71,10 @@ export class RunVerification {
   /** Why some counters could not be read before the run. */
   #initialProblem: string | undefined;
   readonly #run = runNumber(performance.timeOrigin + performance.now());
+  readonly #refused = new Set<number>();
+  #writeOnce: WriteOnceKeys | undefined;
+  /** Why the run has no write-once keys. */
+  #noWriteOnce = interrupted;
   #sampledOneIn = 1;
   #unseenReads = 0;
   #startUs = 0;
@@ -96,41 +111,53 @@ export class RunVerification {
     this.#history.shiftOrigin(this.#startUs);
   }
 
-  add({ records, keys, unseenReads }: OperationsReport): void {
-    this.#unseenReads += unseenReads;
-    const names = keys === null ? undefined : Buffer.from(keys.buffer, keys.byteOffset, keys.length);
-    let nameAt = 0;
-    for (let at = 0; at < records.length; at += operationNumbers) {
-      const kind = records[at]!;
-      const key = records[at + 2]!;
-      const value = records[at + 3]!;
-      const callUs = records[at + 4]! - this.#startUs;
-      const returnUs = records[at + 5]! - this.#startUs;
-      const operation = {
-        kind,
-        worker: records[at + 1]!,
-        key,
-        value,
-        expected: records[at + 6]!,
-        callUs,
-        returnUs,
-      };
-      if (kind === kindBadValue) this.#noteCorruptRead(operation);
-      else if (kind === kindIncrement) this.#counters.addIncrement(operation);
-      else if (kind === kindCount) this.#counters.addRead(operation);
-      else this.#history.add(operation);
-      if (names === undefined) continue;
-      const nameEnd = nameAt + keyLengthBytes + names.readUInt32BE(nameAt);
-      if (kind === kindIncrement)
-        this.#counterNames.note(key, names.subarray(nameAt + keyLengthBytes, nameEnd));
-      else if (kind !== kindCount && this.#history.isRecorded(key))
-        this.#names!.note(key, names.subarray(nameAt + keyLengthBytes, nameEnd));
-      nameAt = nameEnd;
-    }
+  add(report: OperationsReport): void {
+    this.#unseenReads += report.unseenReads;
+    forEachRecord(report, (operation, name) => {
+      const { kind, key } = operation;
+      this.#addOperation(operation);
+      if (name === undefined || kind === kindCount) return;
+      if (kind === kindIncrement) this.#counterNames.note(key, name);
+      else if (kind === kindRefused ? this.#refused.has(key) : this.#history.isRecorded(key))
+        this.#names!.note(key, name);
+    });
     const { sampledOneIn } = this.#history;
     if (sampledOneIn === this.#sampledOneIn) return;
     this.#sampledOneIn = sampledOneIn;
     this.#names?.keepOnly((key) => this.#history.isRecorded(key));
+  }
+
+  /** Takes an operation whose times are on the monotonic clock. */
+  #addOperation(operation: HistoryOperation): void {
+    const { kind, key } = operation;
+    operation.callUs -= this.#startUs;
+    operation.returnUs -= this.#startUs;
+    if (kind === kindBadValue) this.#noteCorruptRead(operation);
+    else if (kind === kindIncrement) this.#counters.addIncrement(operation);
+    else if (kind === kindCount) this.#counters.addRead(operation);
+    else if (kind !== kindRefused) this.#history.add(operation);
+    else if (this.#refused.size < refusedKeysMax && this.#history.isRecorded(key)) this.#refused.add(key);
+  }
+
+  /** Starts the write-once keys, if the run has any. Call this just before the load starts. Never rejects. */
+  async startWriting({ plan, found, host, signal, note }: AuditContext): Promise<void> {
+    const rate = writeOnceRate(plan, found.driver);
+    if (typeof rate === 'string') {
+      this.#noWriteOnce = rate;
+      return;
+    }
+    const context = { plan: this.scoped(plan), driver: found.reference, host, signal, note };
+    this.#writeOnce = new WriteOnceKeys(context, found.driver);
+    await this.#writeOnce.start(rate);
+  }
+
+  async stopWriting(): Promise<void> {
+    await this.#writeOnce?.stop();
+  }
+
+  /** Stops and deletes the write-once keys. Later calls do nothing. */
+  async removeKeys(): Promise<void> {
+    await this.#writeOnce?.remove();
   }
 
   /** Reads the initial values of the counters that the run may increment. Never rejects. */
@@ -151,7 +178,11 @@ export class RunVerification {
       this.#audit = { keys: 0, unread: 0, skipped, unsupported: true };
       return;
     }
-    const registers = this.#keysToAudit();
+    await Promise.all([this.#auditLoad(context, unsettled), this.#writeOnce?.readBack(unsettled)]);
+  }
+
+  async #auditLoad(context: AuditContext, unsettled: string | undefined): Promise<void> {
+    const { registers, attempted } = this.#keysToAudit();
     const incremented = this.#counters.keys;
     const counters = new Set(incremented.filter((key) => this.#counters.hasInitial(key)));
     const keys = registers.size + incremented.length;
@@ -160,18 +191,28 @@ export class RunVerification {
       return;
     }
     const withoutInitial = incremented.length - counters.size;
+    const pending = new Set([...registers, ...attempted]);
+    const registersProblem = await this.#read(context, pending);
+    const unreadRegisters = [...pending].filter((key) => registers.has(key)).length;
     // The counters are tried even if some other key stays unread, because they may be on another server.
     const problems = [
-      await this.#read(context, registers),
+      unreadRegisters > 0 ? registersProblem : undefined,
       await this.#read(context, counters, (key) => this.#counterNames.nameOf(key)!),
       withoutInitial > 0
         ? `no initial count is known (${this.#initialProblem ?? 'it was not an integer, or was not read'})`
         : undefined,
     ];
     const problem = problems.find((one) => one !== undefined);
-    const unread = registers.size + counters.size + withoutInitial;
-    const skipped = keys > 0 && unread === keys ? (problem ?? null) : null;
-    this.#audit = { keys, unread, skipped, ...(problem !== undefined && { problem }) };
+    const unread = unreadRegisters + counters.size + withoutInitial;
+    this.#audit = {
+      keys,
+      unread,
+      skipped: keys > 0 && unread === keys ? (problem ?? null) : null,
+      ...(problem !== undefined && { problem }),
+      ...(attempted.size > 0 && {
+        attempted: { keys: attempted.size, unread: pending.size - unreadRegisters },
+      }),
+    };
   }
 
   /**
@@ -209,7 +250,12 @@ export class RunVerification {
     for (const key of this.#counters.keys)
       if (this.#names!.nameOf(key) !== undefined || this.#counterNames.mixed.has(key))
         this.#names!.mixed.add(key);
-    const options = { auditor: auditorNumber, skip: this.#names?.mixed ?? new Set<number>() };
+    const uncounted = new Set<number>();
+    for (const operation of this.#writeOnce?.operations() ?? []) {
+      uncounted.add(operation.key);
+      this.#addOperation({ ...operation });
+    }
+    const options = { auditor: auditorNumber, skip: this.#names?.mixed ?? new Set<number>(), uncounted };
     const found = checkHistory(this.#history, options);
     const counters = this.#counters.check(this.#mistakes, options);
     const counts = { ...found.counts };
@@ -234,6 +280,12 @@ export class RunVerification {
       undecidedKeys,
       evidence: { ...evidence, collidingKeys: options.skip.size },
       audit: this.#audit,
+      writeOnce: this.#writeOnce?.result ?? {
+        acknowledged: 0,
+        unread: 0,
+        lost: 0,
+        problem: this.#noWriteOnce,
+      },
       ...(counters.keys > 0 && { counters }),
       violations: counts,
       ...((lostWrites.count > 0 || this.#audit.unread < this.#audit.keys) && { lostWrites }),
@@ -250,24 +302,21 @@ export class RunVerification {
   writeHistory(path: string, verification: VerificationResult): void {
     const history = this.#history;
     for (const read of this.#corruptReads.splice(0)) history.add(read);
-    const { skipped } = verification.audit;
-    // The file's own check decides the keys that the run left undecided.
-    const gaps = gapsIn('linearizable', { ...verification, undecidedKeys: 0 });
-    if (verification.counters !== undefined)
-      gaps.push('the format has no increments, so counters are left out');
-    if (skipped === interrupted) gaps.unshift(skipped);
+    const { gaps, violation } = historyNotes(verification, this.#plan);
+    if (verification.audit.skipped === interrupted) gaps.unshift(interrupted);
     writeHistory(path, {
       history,
       auditor: auditorNumber,
       nameOf: (key) => (this.#names?.mixed.has(key) === true ? undefined : this.#nameOf(key)),
       incomplete: gaps.length > 0 ? gaps.join('; ') : undefined,
+      violation,
     });
   }
 
   /** Formats a key, escaping unprintable bytes as \xNN. */
   #nameOf(key: number): string {
-    if (this.#names === undefined) return String(key);
-    const bytes = this.#names.nameOf(key) ?? this.#counterNames.nameOf(key) ?? Buffer.alloc(0);
+    const bytes = this.#writeOnce?.nameOf(key) ?? this.#names?.nameOf(key) ?? this.#counterNames.nameOf(key);
+    if (bytes === undefined) return this.#names === undefined ? String(key) : '';
     return [...bytes]
       .map((byte) =>
         byte > 31 && byte < 127 && byte !== 92
@@ -278,17 +327,25 @@ export class RunVerification {
   }
 
   /**
-   * Returns the keys to read back: keys with an acknowledged write, and keys that had a value from before the
-   * run.
+   * Returns the keys to read back. `registers` had an acknowledged write or a value from before the run. The writes of
+   * the `attempted` keys all failed, so these can show a value that should not exist, but have nothing to lose.
    */
-  #keysToAudit(): Set<number> {
+  #keysToAudit(): { registers: Set<number>; attempted: Set<number> } {
     const { count, kind, key, value, returnUs } = this.#history;
-    const keys = new Set<number>();
-    for (let at = 0; at < count; at++)
+    const registers = new Set<number>();
+    const attempted = new Set(this.#refused);
+    for (let at = 0; at < count; at++) {
       if (kind[at] === kindRead ? isEarlierValue(value[at]!) : returnUs[at] !== Number.POSITIVE_INFINITY)
-        keys.add(key[at]!);
-    for (const colliding of this.#names?.mixed ?? []) keys.delete(colliding);
-    return keys;
+        registers.add(key[at]!);
+      else if (kind[at] !== kindRead) attempted.add(key[at]!);
+    }
+    for (const one of attempted)
+      if (registers.has(one) || !this.#history.isRecorded(one)) attempted.delete(one);
+    for (const colliding of this.#names?.mixed ?? []) {
+      registers.delete(colliding);
+      attempted.delete(colliding);
+    }
+    return { registers, attempted };
   }
 
   #noteCorruptRead(record: HistoryOperation): void {

@@ -19,6 +19,7 @@ import {
 import { initialValue, KeyWrites } from './key-writes.js';
 import { firstUnplaceable } from './linearize.js';
 import { type KeyLoss, LostWrites } from './lost-writes.js';
+import { NewerWrites } from './newer-writes.js';
 import { type ProofBody, Prover } from './proof.js';
 import { searchStepsMax, stepsPerOperation, undecidedKeysMax } from './search-order.js';
 import { type CheckedHistory, type ViolationKind, ViolationList } from './verification.js';
@@ -40,6 +41,8 @@ export interface CheckOptions {
   readonly auditor: number;
   /** Keys that cannot be checked. */
   readonly skip?: ReadonlySet<number>;
+  /** Keys that are checked, but are not part of the load and so are left out of the counts of keys and operations. */
+  readonly uncounted?: ReadonlySet<number>;
 }
 
 export function checkHistory(history: History, options: CheckOptions): CheckedHistory {
@@ -48,14 +51,19 @@ export function checkHistory(history: History, options: CheckOptions): CheckedHi
   const keys = starts.length - 1;
   let skipped = 0;
   for (let i = 0; i < keys; i++) {
-    if (options.skip?.has(history.key[order[starts[i]!]!]!) === true) skipped++;
-    else check.key(history, order, starts[i]!, starts[i + 1]!);
+    const key = history.key[order[starts[i]!]!]!;
+    const isSkipped = options.skip?.has(key) === true;
+    check.isCounted = !isSkipped && options.uncounted?.has(key) !== true;
+    if (!check.isCounted) skipped++;
+    if (!isSkipped) check.key(history, order, starts[i]!, starts[i + 1]!);
   }
   return { keys: keys - skipped, sampledOneIn: history.sampledOneIn, ...check.found() };
 }
 
 /** The checker's state. Most of it is reset for each key. */
 class Check {
+  /** Whether the current key is part of the load. */
+  isCounted = true;
   readonly #auditor: number;
   readonly #writes = new KeyWrites();
   readonly #newer = new NewerWrites();
@@ -77,6 +85,7 @@ class Check {
   #writeCount = 0;
   #mismatches = 0;
   #undecidedKeys = 0;
+  #suspectReads = 0;
   readonly #lostWrites = new LostWrites();
   /** The index of the current key's final read and the number of its value, or -1. */
   #finalAt = -1;
@@ -103,7 +112,11 @@ class Check {
       mismatches: this.#mismatches,
       undecidedKeys: this.#undecidedKeys,
       lostWrites: this.#lostWrites.result,
-      evidence: { ...this.#evidence, unexplainedKeys: this.#unexplained.length },
+      evidence: {
+        ...this.#evidence,
+        unexplainedKeys: this.#unexplained.length,
+        ...(this.#suspectReads > 0 && { suspectReads: this.#suspectReads }),
+      },
       counts: this.#violations.counts,
       examples: this.#violations.kept,
       proofs: this.#violations.proofs,
@@ -124,9 +137,11 @@ class Check {
         return this.#prover.phantom(operation, write, writes.lastAt[initialValue]!);
       });
     });
-    this.#reads += operations.reads;
-    this.#mismatches += operations.mismatches;
-    this.#writeCount += operations.count - operations.reads - operations.mismatches;
+    if (this.isCounted) {
+      this.#reads += operations.reads;
+      this.#mismatches += operations.mismatches;
+      this.#writeCount += operations.count - operations.reads - operations.mismatches;
+    }
     const chains = operations.hasCas ? new CasChains(operations, writes) : undefined;
     this.#newer.load(writes);
     this.#sessions();
@@ -240,7 +255,7 @@ class Check {
     if (own !== undefined) this.#evidence.readsAfterOwnWrite++;
     if (this.#readers.has(session)) this.#evidence.repeatedReads++;
     else this.#readers.add(session);
-    if (!isNothing(value[at]!) && !isForeignValue(value[at]!)) this.#evidence.intactReads++;
+    if (this.isCounted && !isNothing(value[at]!) && !isForeignValue(value[at]!)) this.#evidence.intactReads++;
     if (own !== undefined && this.#isOlder(seen, own))
       this.#violation(
         'read-your-writes',
@@ -267,7 +282,16 @@ class Check {
       return;
     }
     const overtakenUs = this.#newer.overtakenAtUs(this.#writtenByUs(seen));
-    if (overtakenUs < callUs[at]!) this.#stale(seen, callUs[at]!, overtakenUs);
+    const isStale = overtakenUs < callUs[at]!;
+    if (isStale) this.#stale(seen, callUs[at]!, overtakenUs);
+    if ((isStale || seen === writes.absent) && this.#pointsToLoss(seen, callUs[at]!, isStale))
+      this.#suspectReads++;
+  }
+
+  /** Whether a read missed a value that no later read returned either. A lagging replica would usually catch up. */
+  #pointsToLoss(seen: number, callUs: number, isStale: boolean): boolean {
+    if (isStale) return !this.#newer.isAnyReadFrom(this.#writtenByUs(seen), callUs);
+    return this.#writes.last[initialValue]! < callUs;
   }
 
   /**
@@ -355,65 +379,4 @@ function describe(writes: KeyWrites, value: number): string {
   if (writes.call[value] === Number.NEGATIVE_INFINITY) return 'a read that found nothing';
   if (writes.call[value]! < 0) return 'the preloaded value';
   return `the write at ${(writes.call[value]! / 1e6).toFixed(6)} s`;
-}
-
-/**
- * Finds the acknowledged writes that are certainly newer than a given value: those that were called after the
- * write of that value was acknowledged. Concurrent writes are neither newer nor older. The checks for session
- * guarantees and stale reads use this class.
- */
-class NewerWrites {
-  /**
-   * The call and acknowledgement times of the acknowledged writes, in call order. `#earliestAck[i]` is the
-   * minimum of `#acks` from index `i` on.
-   */
-  #calls = new Float64Array(64);
-  #acks = new Float64Array(64);
-  #earliestAck = new Float64Array(65);
-  #count = 0;
-
-  load(writes: KeyWrites): void {
-    if (this.#calls.length < writes.count) {
-      this.#calls = new Float64Array(writes.count * 2);
-      this.#acks = new Float64Array(writes.count * 2);
-      this.#earliestAck = new Float64Array(writes.count * 2 + 1);
-    }
-    this.#count = 0;
-    // Skip value 0, which is the initial value. The remaining values are in call order, except for those that
-    // have no write.
-    for (let value = 1; value < writes.count; value++) {
-      if (writes.return[value] === Number.POSITIVE_INFINITY || value === writes.absent) continue;
-      this.#calls[this.#count] = writes.call[value]!;
-      this.#acks[this.#count++] = writes.return[value]!;
-    }
-    this.#earliestAck[this.#count] = Number.POSITIVE_INFINITY;
-    for (let i = this.#count - 1; i >= 0; i--)
-      this.#earliestAck[i] = Math.min(this.#acks[i]!, this.#earliestAck[i + 1]!);
-  }
-
-  /** Returns when a write that was called after `writtenUs` was first acknowledged, or Infinity if none was. */
-  overtakenAtUs(writtenUs: number): number {
-    return this.#earliestAck[this.#firstAfter(writtenUs)]!;
-  }
-
-  /** Counts the writes that were called after `writtenUs` and acknowledged before `timeUs`, up to `max`. */
-  countBefore(writtenUs: number, timeUs: number, max: number): number {
-    let found = 0;
-    for (let i = this.#firstAfter(writtenUs); i < this.#count && found < max; i++) {
-      if (this.#calls[i]! >= timeUs) break;
-      if (this.#acks[i]! < timeUs) found++;
-    }
-    return found;
-  }
-
-  /** Returns the index of the first acknowledged write that was called after `timeUs`. */
-  #firstAfter(timeUs: number): number {
-    let [low, high] = [0, this.#count];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#calls[middle]! <= timeUs) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  }
 }

@@ -3,7 +3,7 @@
 import type { Check } from '../../results/checks.js';
 import { counted } from '../../results/format.js';
 import type { Verification } from '../../results/schema.js';
-import { gapsIn } from '../../results/verification-gaps.js';
+import { gapsIn, suspectText } from '../../results/verification-gaps.js';
 import { describeViolations } from './describe-violations.js';
 import { type Guarantee, guarantees } from './verification.js';
 
@@ -13,13 +13,49 @@ export function guaranteeChecks(verification: Verification): Check[] {
     const required = verification.expected.includes(name);
     const check = { kind: 'guarantee', name, required } as const;
     const found = describeViolations([name], verification);
-    if (found !== '') return [{ ...check, outcome: 'failed', reason: `${found} (see violations.csv)` }];
+    if (found !== '')
+      return [
+        {
+          ...check,
+          outcome: 'failed',
+          reason: `${found} (${lossTimes(name, verification)}see violations.csv)`,
+        },
+      ];
     if (!required) return [];
     const { count, shown, missing } = evidenceFor(name, verification);
     const gaps = gapsIn(name, verification);
     if (gaps.length === 0 && count > 0) return [{ ...check, outcome: 'passed', reason: shown }];
     return [{ ...check, outcome: 'inconclusive', reason: gaps.length > 0 ? gaps.join('; ') : missing }];
   });
+}
+
+/** Says when the lost writes were acknowledged. Times are rounded outwards to whole buckets. */
+function lossTimes(guarantee: Guarantee, { lostWrites }: Verification): string {
+  const { acknowledged = [], bucketMs = 0 } = lostWrites ?? {};
+  if (guarantee !== 'no-lost-writes' || acknowledged.length === 0) return '';
+  const [fromMs, toMs] = [acknowledged[0]![0], acknowledged.at(-1)![0] + bucketMs];
+  const [from, to] = [fromMs, toMs].map((ms) => `${(ms / 1000).toFixed(1)} s`);
+  // Preloaded records are in the first bucket.
+  return `acknowledged ${fromMs === 0 ? 'before' : `between ${from} and`} ${to}; `;
+}
+
+/** Returns what a saved history must add to its operations to lead to the same conclusion as its run. */
+export function historyNotes(
+  verification: Verification,
+  { hasDeletes }: { hasDeletes: boolean },
+): { gaps: string[]; violation: string | undefined } {
+  const { counters, sampledOneIn, violations } = verification;
+  // The file's own check decides the keys that the run left undecided.
+  const gaps = gapsIn('linearizable', { ...verification, undecidedKeys: 0 });
+  const { count, missing } = evidenceFor('linearizable', verification);
+  if (gaps.length === 0 && count === 0) gaps.push(missing);
+  // The format has no counters and no names of deletes, and a full history drops corrupt reads with their keys.
+  const mayBeHidden =
+    counters !== undefined || hasDeletes || (sampledOneIn > 1 && (violations.corrupt ?? 0) > 0);
+  return {
+    gaps,
+    violation: (mayBeHidden && describeViolations(['linearizable'], verification)) || undefined,
+  };
 }
 
 const onlyFinalValues = 'counters are checked only for their final values';
@@ -60,7 +96,7 @@ function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence
     case 'no-lost-writes':
       return {
         count: audit.keys - audit.unread,
-        shown: `${counted(audit.keys, 'key')} read back after the run`,
+        shown: readBackText(verification),
         missing: audit.skipped ?? 'no write was acknowledged; add puts or --preload',
       };
     case 'read-your-writes':
@@ -90,4 +126,15 @@ function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence
             : 'no read returned a value that the run wrote; use reads and writes on the same keys',
       };
   }
+}
+
+/** Says what was read back, and which losses that could not have shown. */
+function readBackText({ audit, writeOnce, lostWrites, evidence }: Verification): string {
+  const { acknowledged = 0, problem } = writeOnce ?? {};
+  const [overwritten, suspectReads] = [lostWrites?.overwritten ?? 0, evidence?.suspectReads ?? 0];
+  const others = acknowledged > 0 ? ` and ${counted(acknowledged, 'write-once key')}` : '';
+  const read = `${counted(audit.keys, 'key')}${others} read back after the run`;
+  if (suspectReads > 0) return `${read}; ${suspectText(suspectReads)}`;
+  if (problem === undefined || overwritten === 0) return read;
+  return `${read}; a loss would not show for ${counted(overwritten, 'overwritten write')} (no write-once keys: ${problem})`;
 }

@@ -46,6 +46,12 @@ const sequencesMax = 2 ** 36;
 
 /** The preload numbers its writes from here, so that they differ from those of the run. */
 export const preloadSequenceFirst = sequencesMax / 2;
+/** The puts of write-once keys are numbered from here. */
+export const writeOnceSequenceFirst = (sequencesMax / 4) * 3;
+
+export function isWriteOnceValue(id: number): boolean {
+  return id >= 0 && id % sequencesMax >= writeOnceSequenceFirst;
+}
 
 /**
  * Represents a corrupt value in a history file. No put has this id, because no worker has the number 0x10000.
@@ -53,14 +59,15 @@ export const preloadSequenceFirst = sequencesMax / 2;
 export const corruptValueId = valueId(0x1_0000, 0);
 
 /**
- * Names a value in reports and history files: `v3.7` is the seventh put of client 3, `p3.7` is from the preload, and
- * `old3.7` is from an earlier run. A value without rkv's header is named after its CRC-32.
+ * Names a value in reports and history files: `v3.7` is the seventh put of client 3, `p3.7` is from the preload, `w3.7` is of a
+ * write-once key, and `old3.7` is from an earlier run. A value without rkv's header is named after its CRC-32.
  */
 export function valueName(id: number): string {
   if (id === corruptValueId) return 'corrupt';
   if (isForeignValue(id)) return `crc-${(foreignValueId(0) - id).toString(16).padStart(8, '0')}`;
   const own = id < 0 ? -2 - id : id;
   const sequence = own % sequencesMax;
+  if (isWriteOnceValue(id)) return `w${Math.floor(id / sequencesMax)}.${sequence - writeOnceSequenceFirst}`;
   const isPreloaded = sequence >= preloadSequenceFirst;
   const prefix = id < 0 ? `old${isPreloaded ? '-p' : ''}` : isPreloaded ? 'p' : 'v';
   return `${prefix}${Math.floor(own / sequencesMax)}.${sequence % preloadSequenceFirst}`;

@@ -5,7 +5,7 @@ export { checkHistory } from './check-history.js';
 export { checkRegister } from './check-register.js';
 export { Counters } from './counters.js';
 export { describeViolations } from './describe-violations.js';
-export { guaranteeChecks } from './guarantee-checks.js';
+export { guaranteeChecks, historyNotes } from './guarantee-checks.js';
 export {
   corruptValueId,
   earlierValueId,
@@ -25,6 +25,7 @@ export {
   sawNothing,
   valueId,
   valueName,
+  writeOnceSequenceFirst,
 } from './history.js';
 export { clientName, corruptReadProof } from './proof.js';
 export {

@@ -4,6 +4,7 @@ import type { Proof } from '../../results/schema.js';
 import {
   type HistoryOperation,
   isNothing,
+  isWriteOnceValue,
   type KeyOperations,
   kindCas,
   kindDelete,
@@ -134,7 +135,7 @@ export class Prover {
     const { kind, worker, value, expected, callUs, returnUs } = this.#operations;
     const name = nameOf(value[at]!);
     return {
-      client: clientName(worker[at]!, kind[at]!, this.#auditor),
+      client: clientName({ worker: worker[at]!, kind: kind[at]!, value: value[at]! }, this.#auditor),
       f: functions[kind[at]!]!,
       value: kind[at]! >= kindCas ? `${nameOf(expected[at]!) ?? 'nothing'} to ${name}` : name,
       ...timesOf({ callUs: callUs[at]!, returnUs: returnUs[at]! }),
@@ -163,7 +164,7 @@ export function counterProof(
   }: { last: HistoryOperation; final: HistoryOperation; found: string; facts: string },
   auditor: number,
 ): ProofBody {
-  const client = clientName(last.worker, kindPut, auditor);
+  const client = clientName(last, auditor);
   const times = timesOf(final);
   const value = Number.isNaN(final.value) ? 'corrupt' : found;
   return {
@@ -180,11 +181,11 @@ export function counterProof(
  * corruption.
  */
 export function corruptReadProof(
-  { worker, callUs, returnUs }: HistoryOperation,
+  { worker, value, callUs, returnUs }: HistoryOperation,
   what: string,
   auditor: number,
 ): ProofBody {
-  const client = clientName(worker, kindRead, auditor);
+  const client = clientName({ worker, kind: kindRead, value }, auditor);
   const times = timesOf({ callUs, returnUs });
   return {
     sentence: `${subjectOf(client, 'read')} ${what} at ${times.callSeconds.toFixed(2)} s`,
@@ -200,9 +201,13 @@ function subjectOf(client: string, f: Shown['f']): string {
 
 const finalRead = 'final read';
 
-export function clientName(worker: number, kind: number, auditor: number): string {
+export function clientName(
+  { worker, kind, value }: Pick<HistoryOperation, 'worker' | 'kind' | 'value'>,
+  auditor: number,
+): string {
   if (worker !== auditor) return `client ${worker}`;
-  return kind === kindRead ? finalRead : 'preload';
+  if (kind === kindRead) return finalRead;
+  return isWriteOnceValue(value) ? 'write-once' : 'preload';
 }
 
 function durationText(us: number): string {

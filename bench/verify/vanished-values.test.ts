@@ -13,11 +13,12 @@ function check(...operations: readonly (readonly [kind: number, worker: number, 
   operations.forEach(([kind, worker, value], at) => {
     history.add({ kind, worker, key: 1, value, callUs: at, returnUs: at + 0.5 });
   });
-  const { counts, examples } = checkHistory(history, { auditor });
+  const { counts, examples, evidence } = checkHistory(history, { auditor });
   const found = Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
   return {
     found,
     examples,
+    suspectReads: evidence.suspectReads ?? 0,
     broken: (['integrity', 'no-lost-writes'] as const).filter((one) => violationsOf(one, counts).length > 0),
   };
 }
@@ -50,4 +51,20 @@ test('nothing has vanished that the run itself has replaced or deleted', () => {
   expect(lost.found).toEqual({ 'lost-write': 1, 'not-linearizable': 1 });
   const deleted = check([kindRead, 1, old], [kindDelete, 1, sawNothing], [kindRead, auditor, sawNothing]);
   expect(deleted.found).toEqual({});
+});
+
+const put = (sequence: number) => [kindPut, 1, valueId(1, sequence)] as const;
+const read = (id: number, worker = 2) => [kindRead, worker, id] as const;
+const overwritten = [put(9), read(valueId(1, 9), auditor)];
+
+test.each([
+  [1, 'a miss after a put', [put(1), read(sawNothing)]],
+  [1, 'a rollback', [put(1), put(2), read(valueId(1, 1))]],
+  [1, 'a miss after a value from before the run', [read(old), read(sawNothing)]],
+  [0, 'a replica that catches up', [put(1), put(2), read(sawNothing), read(valueId(1, 2))]],
+  [0, 'a value from before the run that comes back', [read(old), read(sawNothing), read(old)]],
+  [0, 'a miss after a delete', [put(1), [kindDelete, 1, sawNothing] as const, read(sawNothing)]],
+  [0, 'a miss before the first put', [read(sawNothing)]],
+])('%i reads point to a loss that a later put hides, after %s', (count, _, operations) => {
+  expect(check(...operations, ...overwritten)).toMatchObject({ suspectReads: count, broken: [] });
 });

@@ -61,7 +61,8 @@ test('the history of a run gets the same verdict as the run, and no process cont
     const history = randomRun(seed);
     const isValid = violationsOf('linearizable', checkHistory(history, { auditor }).counts).length === 0;
     const lines = linesOf(history);
-    expect(outcomeOf(lines), `seed ${seed}`).toBe(isValid ? 'passed' : 'failed');
+    const hasValue = lines.some((line) => line.includes('"type":"ok","f":"read","value":"'));
+    expect(outcomeOf(lines), `seed ${seed}`).toBe(!isValid ? 'failed' : hasValue ? 'passed' : 'inconclusive');
     if (!isValid) failed++;
     const events = lines.map((line) => JSON.parse(line) as { process: number; type: string });
     const continues = events.some(

@@ -18,11 +18,13 @@ export interface RecordedRun {
   nameOf(key: number): string | undefined;
   /** If set, the reason why the history is incomplete and so cannot prove that the run was linearizable. */
   readonly incomplete: string | undefined;
+  /** What the run found, if the format may be unable to show it. */
+  readonly violation?: string | undefined;
 }
 
 /** Yields the events in time order, without line endings. */
 export function* historyLines(run: RecordedRun): Generator<string> {
-  const { history, auditor, nameOf, incomplete } = run;
+  const { history, auditor, nameOf, incomplete, violation } = run;
   const { count, kind, worker, key, value, expected, callUs, returnUs } = history;
   const calls = Int32Array.from({ length: count }, (_, at) => at).sort((a, b) => callUs[a]! - callUs[b]!);
   const returns = calls.filter((at) => returnUs[at]! < Infinity).sort((a, b) => returnUs[a]! - returnUs[b]!);
@@ -41,11 +43,11 @@ export function* historyLines(run: RecordedRun): Generator<string> {
       ...(isMismatch && { mismatch: true }),
       key: nameOf(key[at]!),
       time: Math.round(us * 1000),
-      client: clientName(worker[at]!, kind[at]!, auditor),
+      client: clientName({ worker: worker[at]!, kind: kind[at]!, value: value[at]! }, auditor),
     });
   };
-  if (incomplete !== undefined)
-    yield JSON.stringify({ process: 'nemesis', type: 'info', f: 'incomplete', value: incomplete });
+  for (const [f, text] of Object.entries({ incomplete, violation }))
+    if (text !== undefined) yield JSON.stringify({ process: 'nemesis', type: 'info', f, value: text });
   yield* initialWrites(run, calls, processes.take(-1));
   for (let called = 0, returned = 0; called < count || returned < returns.length; ) {
     // If a call and a return have the same timestamp, the call is written first. This makes the two

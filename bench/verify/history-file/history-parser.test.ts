@@ -32,19 +32,25 @@ describe('the verdict', () => {
     [
       'passed',
       'separate keys',
-      [done('write', 1, 'ok', { key: 'a' }), done('read', null, 'ok', { key: 'b' })],
+      [
+        done('write', 1, 'ok', { key: 'a' }),
+        done('read', null, 'ok', { key: 'b' }),
+        done('read', 1, 'ok', { key: 'a' }),
+      ],
     ],
     ['inconclusive', 'an empty file', []],
+    ['inconclusive', 'a store that refuses every write', [done('write', 1, 'fail'), done('read', null)]],
+    ['failed', 'a violation that only the run could see', [[event('nemesis', 'info', 'violation', 'x')]]],
     ['inconclusive', 'no completed read', [done('write', 1), done('read', null, 'info')]],
     [
       'inconclusive',
       'a history marked incomplete',
-      [[event('nemesis', 'info', 'incomplete', 'x')], done('read', null)],
+      [[event('nemesis', 'info', 'incomplete', 'x')], done('write', 1), done('read', 1)],
     ],
     [
       'passed',
       'faults and keywords',
-      [[event('nemesis', 'info', 'start', null)], done(':read', null, ':ok')],
+      [[event('nemesis', 'info', 'start', null)], done('write', 1), done(':read', 1, ':ok')],
     ],
     ['passed', 'fields in another order', [done('write', { a: 1, b: 2 }), done('read', { b: 2, a: 1 })]],
     [

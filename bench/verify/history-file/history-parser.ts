@@ -22,6 +22,8 @@ export interface ParsedHistory {
   readonly keys: ReadonlyMap<Token, readonly RegisterOperation<Token>[]>;
   /** If the history is marked as incomplete, the reason that it gives for the missing operations. */
   readonly incomplete: string | undefined;
+  /** A violation that the run which wrote the history found, and that its operations may not show. */
+  readonly violation: string | undefined;
 }
 
 type Fields = Partial<Record<'process' | 'type' | 'f' | 'value' | 'key' | 'time' | 'mismatch', unknown>>;
@@ -39,7 +41,7 @@ export class HistoryParser {
   readonly #keys = new Map<Token, RegisterOperation<Token>[]>();
   readonly #inFlight = new Map<unknown, Invocation>();
   readonly #largeValues = new Map<string, Token>();
-  #incomplete: string | undefined;
+  readonly #notes: { incomplete?: string; violation?: string } = {};
   #hasKeys: boolean | undefined;
   #unfinishedLine = '';
   #line = 0;
@@ -65,7 +67,7 @@ export class HistoryParser {
   end(): ParsedHistory {
     this.#parseLine(this.#unfinishedLine);
     for (const invocation of this.#inFlight.values()) this.#add(invocation, invocation.value, Infinity);
-    return { keys: this.#keys, incomplete: this.#incomplete };
+    return { keys: this.#keys, incomplete: this.#notes.incomplete, violation: this.#notes.violation };
   }
 
   #parseLine(untrimmed: string): void {
@@ -80,8 +82,11 @@ export class HistoryParser {
     const event = this.#objectOf(line);
     const { process } = event;
     if (process === 'nemesis' || process === ':nemesis') {
-      if (event.f === 'incomplete')
-        this.#incomplete ??= oneLine(typeof event.value === 'string' ? event.value : 'no reason given', 400);
+      if (event.f === 'incomplete' || event.f === 'violation')
+        this.#notes[event.f] ??= oneLine(
+          typeof event.value === 'string' ? event.value : 'no reason given',
+          400,
+        );
       return;
     }
     if (typeof process !== 'string' && typeof process !== 'number')

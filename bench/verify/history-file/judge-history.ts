@@ -16,14 +16,19 @@ export interface JudgedHistory {
   readonly violations: readonly string[];
 }
 
-export function judgeHistory({ keys, incomplete }: ParsedHistory, stepsMax = searchStepsMax): JudgedHistory {
+export function judgeHistory(
+  { keys, incomplete, violation }: ParsedHistory,
+  stepsMax = searchStepsMax,
+): JudgedHistory {
   const invalid: { key: Token; operation: RegisterOperation<Token> }[] = [];
   const undecided: Token[] = [];
   let operations = 0;
   let hasRead = false;
+  let hasReadValue = false;
   for (const [key, history] of keys) {
     operations += history.length;
     hasRead ||= history.some(({ kind }) => kind === 'read');
+    hasReadValue ||= history.some(showsValue);
     const limit = undecided.length < undecidedKeysMax ? stepsMax : stepsMax / 100;
     const found = checkRegister(history, limit + stepsPerOperation * history.length);
     if (found.verdict === 'invalid') invalid.push({ key, operation: found.operation });
@@ -44,6 +49,8 @@ export function judgeHistory({ keys, incomplete }: ParsedHistory, stepsMax = sea
       'failed',
       `${violations[0]}${keys.size > 1 ? ` (${ofKeys(invalid.length)} failed${open})` : ''}`,
     );
+  if (violation !== undefined)
+    return result('failed', `the run that wrote the history reports: ${violation}`);
   if (undecided.length > 0) {
     const where = keys.size > 1 ? ` and left ${ofKeys(undecided.length)} undecided` : '';
     return result(
@@ -53,10 +60,18 @@ export function judgeHistory({ keys, incomplete }: ParsedHistory, stepsMax = sea
   }
   if (incomplete !== undefined) return result('inconclusive', `the history is incomplete: ${incomplete}`);
   if (!hasRead) return result('inconclusive', 'the history has no completed read');
+  // A store that never keeps anything would pass otherwise.
+  if (!hasReadValue) return result('inconclusive', 'no read returned a value that was written');
   return result(
     'passed',
     `found a valid order for ${counted(operations, 'operation')} on ${counted(keys.size, 'key')}`,
   );
+}
+
+function showsValue({ kind, value, expected, return: returned }: RegisterOperation<Token>): boolean {
+  return kind === 'read'
+    ? value !== undefined
+    : kind === 'cas' && expected !== undefined && returned < Infinity;
 }
 
 function onKey(key: Token): string {

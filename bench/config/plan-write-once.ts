@@ -1,0 +1,63 @@
+// Decides whether a verified run writes write-once keys, and how many. The result is not part of the plan, so the plan
+// hash that `--resume` uses stays stable.
+import { violationsOf } from '../verify/index.js';
+import type { BenchPlan } from './bench-plan.js';
+import type { Driver } from './driver.js';
+import { askedOf } from './plan-operations.js';
+
+/** Follows the run's key prefix. It has only characters that every store allows in a key. */
+export const writeOncePrefix = 'rkv-once-';
+export const writeOnceKeysMax = 100_000;
+/** One key per bucket of `lostWrites.acknowledged`. */
+const keysPerSecondDefault = 10;
+/** The keys start before the load and end after it, so the planned duration gets only this share of them. */
+const plannedShare = 0.9;
+
+/** Returns the number of keys per second, or the reason why the run has none. */
+export function writeOnceRate(plan: BenchPlan, driver: Driver): number | string {
+  const { writeOnceRate: given, expect = [] } = plan.verify ?? {};
+  if (given === 0) return 'verify.writeOnceRate is 0';
+  if (driver.forgetsAtClose === true) return `driver "${driver.name}" discards its records when it closes`;
+  if (!supports(driver, 'get') || !supports(driver, 'put')) return `driver "${driver.name}" lacks get or put`;
+  if (plan.agents !== undefined) return 'agents do not write them';
+  if (given === undefined) {
+    if (!expect.some((one) => one === 'nothing' || violationsOf(one, { 'lost-write': 1 }).length > 0))
+      return 'no-lost-writes was not required';
+    // A run that was asked only to read, delete or count must not start to add keys.
+    if (!plan.operations.some((one) => one.atomic === 'cas' || askedOf(one).includes('put')))
+      return 'the load has no puts; set verify.writeOnceRate to add them';
+    if (!takesSecondClient(plan, driver))
+      return `driver "${driver.name}" gets them only if verify.writeOnceRate is set`;
+  }
+  const seconds = (plan.warmUpMs + plan.durationMs + plan.coolDownMs) / 1000;
+  const rateMax = Number.isFinite(seconds) ? (plannedShare * writeOnceKeysMax) / seconds : Infinity;
+  return Math.min(given ?? keysPerSecondDefault, rateMax);
+}
+
+/**
+ * An embedded store may be locked by the load, and a custom driver that has only been given integer keys may not handle
+ * text. Both `openTicketed` and `openMaintenance` work with keys as bytes.
+ */
+function takesSecondClient({ endpoints, cluster, keyPrefix }: BenchPlan, driver: Driver): boolean {
+  const isServer = endpoints.length > 0 || cluster !== undefined || driver.logsIn === true;
+  return isServer && (driver.openTicketed ?? driver.openMaintenance ?? keyPrefix) !== undefined;
+}
+
+/** A store that rkv started is discarded with its keys, unless it has a data directory. */
+export function deletesWriteOnceKeys({ cluster, store }: BenchPlan, driver: Driver): boolean {
+  const isDiscarded = store?.launch !== undefined || (cluster !== undefined && cluster.dataDir === undefined);
+  return !isDiscarded && supports(driver, 'delete');
+}
+
+/** Returns the sentence that announces the keys, or undefined if the run has none. */
+export function describeWriteOnce(plan: BenchPlan, driver: Driver): string | undefined {
+  const rate = plan.verify && writeOnceRate(plan, driver);
+  if (typeof rate !== 'number') return undefined;
+  const keys = `${Number(rate.toPrecision(2))} new ${rate === 1 ? 'key' : 'keys'} per second`;
+  const end = deletesWriteOnceKeys(plan, driver) ? ', and deletes them afterwards' : '';
+  return `--verify adds ${keys} (${plan.keyPrefix ?? ''}${writeOncePrefix}*)${end}.`;
+}
+
+function supports({ operations }: Driver, operation: string): boolean {
+  return operations?.includes(operation) ?? true;
+}
