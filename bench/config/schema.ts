@@ -328,6 +328,8 @@ const settings = {
         operationsMax: count.min(1000).max(20_000_000).optional(),
         /** The share of reads whose whole value is compared (default 1). The header is always checked. */
         bodyShare: z.number().min(0).max(1).optional(),
+        /** Keys per second that are written only once, so that a loss cannot be overwritten (default 10; 0 for none). */
+        writeOnceRate: z.number().min(0).max(1000).optional(),
         expect: z.union([z.enum(expectations), z.array(z.enum(expectations))]).optional(),
       }),
     ])

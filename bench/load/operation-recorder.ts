@@ -38,6 +38,8 @@ export const kindBadValue = 3;
 /** Mark an increment, and a read of a counter. The value field of such a read is the count, or NaN if it is no integer. */
 export const kindIncrement = 6;
 export const kindCount = 7;
+/** Marks a write that the store refused. It is not part of the history, but its key is read after the run. */
+export const kindRefused = 8;
 /** The worker number for the final reads after a verified run (the audit). No real worker has this number. */
 export const auditorNumber = 0xffff;
 
@@ -194,6 +196,8 @@ export class OperationRecorder {
     end: AttemptEnd,
   ): void {
     const kind = this.#kinds[operation]!;
+    if (end === 'no effect' && kind !== kindRead && kind !== kindIncrement)
+      this.#add(kindRefused, worker, sawNothing, times.callUs, times.returnUs);
     if (end === 'no effect' || !Number.isFinite(times.callUs)) return;
     if (kind !== kindRead) {
       this.#wrote(worker, kind, times, end);

@@ -129,6 +129,7 @@ export class MeasuredRun {
       const parts = await this.#prepare();
       if (parts === undefined) return undefined;
       const measured = await this.#measure(parts);
+      await this.#verification?.stopWriting();
       await this.#options.storeProbe.measureFinal();
       const verification = await this.#verify(parts);
       return await this.#write(parts, measured, verification);
@@ -159,6 +160,7 @@ export class MeasuredRun {
     const sinks = await LiveSinks.open(plan.sinks, { id: files.id, driver: plan.driver }, note, own);
     parts.sinks = sinks;
     const faults = new RunFaults(this.#options, files.folder);
+    await this.#verification?.startWriting(this.#options);
     if (!signal.aborted) await Promise.all([storeProbe.open(), faults.open(signal)]);
     if (signal.aborted) return undefined;
     return Object.assign(parts, {
@@ -234,6 +236,7 @@ export class MeasuredRun {
     }
     faults.close();
     faults.saveLogs(files);
+    await this.#verification?.removeKeys();
     // Only the bundled cluster stops here. Any other store must keep running for the teardown.
     if (plan.cluster !== undefined) await store?.stop();
     servers.stop();
@@ -286,6 +289,7 @@ export class MeasuredRun {
     await faults?.end();
     faults?.close();
     await terminateInTime(this.#threads);
+    await this.#verification?.removeKeys();
     await files?.close();
   }
 }

@@ -40,6 +40,7 @@ export function lostWritesText({ verification, errors }: Results): string {
   if (count === 0 && doubt !== undefined) return `inconclusive (${doubt})`;
   const hidden = `a loss would not show for ${counted(overwritten, 'overwritten write')}`;
   const caveat = overwritten > 0 ? ` (${hidden})` : '';
-  if (count === 0) return `none found on ${counted(verification.audit.keys, 'key')}${caveat}`;
+  const readBack = verification.audit.keys + (verification.writeOnce?.acknowledged ?? 0);
+  if (count === 0) return `none found on ${counted(readBack, 'key')}${caveat}`;
   return `${isLossLowerBound(verification) ? 'at least ' : ''}${counted(count, 'acknowledged write')} on ${counted(keys, 'key')}${caveat}`;
 }

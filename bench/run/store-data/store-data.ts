@@ -64,8 +64,8 @@ export class StoreData {
     // Some drivers find their store without an endpoint; DynamoDB's uses the region.
     const isOfOthers =
       plan.cluster === undefined && (plan.endpoints.length > 0 || found.driver.logsIn === true);
-    if (isOfOthers && describeWrites(plan, '') !== undefined)
-      onWrites(describeWrites(plan, await this.#place())!);
+    if (isOfOthers && describeWrites(plan, '', found.driver) !== undefined)
+      onWrites(describeWrites(plan, await this.#place(), found.driver)!);
     if (plan.setup !== undefined) {
       this.#isSetUp = true;
       const problem = await this.#runCommands(plan.setup, signal);

@@ -89,7 +89,7 @@ test.each<[string | undefined, BenchConfigInput]>([
   [undefined, { operations: { get: 3, scan: 1 } }],
   [undefined, { commands: { read: 'HGET user:{key} name', both: 'GET a{key} ; TTL a{key}' } }],
 ])('users are told that a run %s', (expected, config) => {
-  const said = describeWrites(resolveBenchPlan(driver, config), place);
+  const said = describeWrites(resolveBenchPlan(driver, config), place, driver);
   expect(said).toBe(expected && `This run ${expected.replace('PLACE', place)}.`);
 });
 

@@ -3,8 +3,10 @@
 
 import { oneLine } from '../../../results/format.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
+import type { Driver } from '../../config/driver.js';
 import { everyKeyOf, keyListingContext, keyRangeOf } from '../../config/key-range.js';
 import { askedOf, type PlannedCommand, type PlannedOperation } from '../../config/plan-operations.js';
+import { describeWriteOnce } from '../../config/plan-write-once.js';
 import { redactWrittenCommand } from '../../config/redact-plan.js';
 import { counterPrefix } from '../../load/atomic-operations.js';
 import { keyName } from '../../load/command-fields.js';
@@ -32,7 +34,13 @@ const inOrder = ['int_to_str', 'to_binstr', 'to_str', 'str_to_bin', 'bin_to_str'
  * Returns a sentence such as `This run writes keys 1 to 100000 of 127.0.0.1:6379.`, or undefined for a
  * read-only run. `place` describes the store. Commands with unknown keys are quoted.
  */
-export function describeWrites(plan: BenchPlan, place: string): string | undefined {
+export function describeWrites(plan: BenchPlan, place: string, driver: Driver): string | undefined {
+  return (
+    [describeLoadWrites(plan, place), describeWriteOnce(plan, driver)].filter(Boolean).join(' ') || undefined
+  );
+}
+
+function describeLoadWrites(plan: BenchPlan, place: string): string | undefined {
   const { preload, trace, keyPrefix = '', setup = [], teardown = [] } = plan;
   const writing = writingOperations(plan);
   const isSure =
