@@ -31,3 +31,23 @@ jobs:
         with:
           init-shell: none
       - run: .ci/run
+
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: npm
+      - run: npm ci
+      - run: npm test
+      # Homebrew does not link this formula into PATH, so rkv has to find it.
+      - run: brew install redis postgresql@17
+      - run: node bin/rkv.js bench run --store redis --rate 200 --duration 3s
+      - name: Pause PostgreSQL without /proc
+        run: |
+          node bin/rkv.js bench run --store postgres --rate 50 --duration 5s --timeout 10s \
+            --fault '1s pause node1 2s' --json > pause.json
+          jq -e '.faults[0].state == "done"' pause.json

@@ -7,6 +7,11 @@ import { isProxyFault, type PlannedFault, rulesOf } from './planned-fault.js';
 
 export type Undo = () => Promise<void>;
 
+/** The fault did not take effect. That is a failure even if it is noticed only when the run ends. */
+export class NoEffectError extends Error {
+  override readonly name = 'NoEffectError';
+}
+
 interface FaultActions {
   /**
    * Injects the fault and resolves with a function that undoes it. Rejects with the reason if it cannot be
@@ -146,7 +151,8 @@ export class FaultRunner {
       outcome.toMs = lasts ? null : this.#nowMs();
     } catch (error) {
       // A proxy's undo rejects if the fault met no load, which is a failure whenever it is noticed.
-      outcome.state = this.#ending.signal.aborted && !isProxyFault(fault) ? 'cut-short' : 'failed';
+      const hadNoEffect = isProxyFault(fault) || error instanceof NoEffectError;
+      outcome.state = this.#ending.signal.aborted && !hadNoEffect ? 'cut-short' : 'failed';
       outcome.message = reasonOf(error);
       outcome.toMs = this.#nowMs();
       if (outcome.state === 'failed') note(`The fault "${fault.label}" failed: ${outcome.message}`);

@@ -16,6 +16,7 @@ interface CommandOptions {
 
 /** Maximum amount of a command's output that is saved. */
 const outputBytesMax = 1024 * 1024;
+const hasGroups = process.platform !== 'win32';
 
 /**
  * Runs a user's command in its own process group with a timeout, and saves its output in the results folder.
@@ -72,12 +73,14 @@ function run(command: readonly string[], { path, timeoutMs, env }: CommandOption
   const shown = redactCommand(command).join(' ');
   keepOutput(path, `$ ${shown}\n`);
   return new Promise((resolve, reject) => {
-    const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], detached: true, env });
+    const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], detached: hasGroups, env });
     let left = outputBytesMax;
     let isLate = false;
     const killGroup = (): void => {
       try {
-        if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+        if (child.pid === undefined) return;
+        if (hasGroups) process.kill(-child.pid, 'SIGKILL');
+        else spawnSync('taskkill', ['/pid', `${child.pid}`, '/t', '/f'], { stdio: 'ignore' });
       } catch {
         // The process group has already exited.
       }

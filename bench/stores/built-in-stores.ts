@@ -2,23 +2,33 @@
 // a comment explains a change. The user's arguments come after rkv's tuning arguments, so the user's take
 // precedence.
 import { execFile } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { StoreKind } from '../config/plan-store.js';
 import { etcd } from './etcd-store.js';
+import { inHomebrew, newestFirst } from './homebrew.js';
+import { isolateMemcached } from './isolate-memcached.js';
+import { isolateMysql } from './isolate-mysql.js';
+import { isolatePostgres } from './isolate-postgres.js';
 import { asCluster } from './redis-cluster-store.js';
 import { withSentinel } from './redis-sentinel-store.js';
 import { redis, valkey } from './redis-store.js';
-import type { StoreDefinition } from './store-definition.js';
+import type { BuiltInStore } from './store-definition.js';
 
-const memcached: StoreDefinition = {
+const memcached: BuiltInStore = {
   name: 'memcached',
-  program: 'memcached',
+  get program() {
+    return ['memcached', ...inHomebrew('memcached', 'memcached')];
+  },
   install: '"apt install memcached" or "brew install memcached"',
   driver: 'memcached',
   reservedFlags: ['-p', '--port', '-l', '--listen', '-s', '--unix-socket', '-d', '--daemon'],
+  isolate: isolateMemcached,
+  // The server gives up root before it creates the files that hold items.
+  initialize: ({ folder, args }) =>
+    isRoot() && args.some((word) => /^-e$|ext_path=/.test(word)) ? ['chown', 'nobody', folder] : undefined,
   args: ({ host, port, args, connections }) => [
     '-l',
     host,
@@ -31,24 +41,29 @@ const memcached: StoreDefinition = {
     // With its default of 64 MB, memcached would evict data that the other stores keep.
     '-m',
     `${Math.floor(totalmem() / 2 ** 21)}`,
-    ...(process.getuid?.() === 0 ? ['-u', 'nobody'] : []),
+    ...(isRoot() ? ['-u', 'nobody'] : []),
     ...args,
   ],
 };
 
-const postgres: StoreDefinition = {
+function isRoot(): boolean {
+  return process.getuid?.() === 0;
+}
+
+const postgres: BuiltInStore = {
   name: 'PostgreSQL',
   get program() {
-    // Debian and Ubuntu keep the server out of PATH.
+    // Debian, Ubuntu and Homebrew keep the server out of PATH.
     const versions = '/usr/lib/postgresql';
-    const installed = existsSync(versions) ? readdirSync(versions).sort((a, b) => Number(b) - Number(a)) : [];
-    return ['postgres', ...installed.map((version) => join(versions, version, 'bin', 'postgres'))];
+    const debian = newestFirst(versions).map((version) => join(versions, version, 'bin', 'postgres'));
+    return ['postgres', ...debian, ...inHomebrew('postgresql', 'postgres')];
   },
   install: '"apt install postgresql" or "brew install postgresql"',
   driver: 'postgres',
   // Explicit values override PGUSER, PGDATABASE and PGSSLMODE, which would be meant for a different server.
   driverOptions: { user: 'postgres', database: 'postgres', tls: false },
   reservedFlags: ['-D', '-p', '--port', '-h', '-k'],
+  isolate: isolatePostgres,
   refusesRoot: true,
   // SIGKILL would leave PostgreSQL's shared memory segments behind.
   stopSignal: 'SIGQUIT',
@@ -82,13 +97,17 @@ const postgres: StoreDefinition = {
   isReady: ({ folder }) => /^ready/m.test(readFileSync(join(folder, 'data', 'postmaster.pid'), 'utf8')),
 };
 
-const mysql: StoreDefinition = {
+const mysql: BuiltInStore = {
   name: 'MySQL',
-  program: ['mysqld', 'mariadbd', '/usr/sbin/mysqld', '/usr/sbin/mariadbd'],
+  get program() {
+    const homebrew = [...inHomebrew('mysql', 'mysqld'), ...inHomebrew('mariadb', 'mariadbd')];
+    return ['mysqld', 'mariadbd', '/usr/sbin/mysqld', '/usr/sbin/mariadbd', ...homebrew];
+  },
   install: '"apt install mariadb-server" or "brew install mysql"',
   driver: 'mysql',
   driverOptions: { user: 'root' },
   reservedFlags: ['--datadir', '--port', '-P', '--bind-address', '--socket', '--daemonize'],
+  isolate: isolateMysql,
   refusesRoot: true,
   initialize: async ({ program, folder, args }) => {
     // InnoDB creates its files during initialization, so it needs their sizes now.
@@ -119,11 +138,11 @@ const mysql: StoreDefinition = {
 };
 
 function mysqlData(folder: string): string[] {
-  return ['--no-defaults', `--datadir=${join(folder, 'data')}`];
+  return ['--no-defaults', `--datadir=${join(folder, 'data')}`, `--tmpdir=${folder}`];
 }
 
 /** The kind `rkv` is missing here because bundled-cluster.ts starts it. */
-export const builtInStores: Readonly<Record<Exclude<StoreKind, 'rkv'>, StoreDefinition>> = {
+export const builtInStores: Readonly<Record<Exclude<StoreKind, 'rkv'>, BuiltInStore>> = {
   redis,
   valkey,
   'redis-sentinel': withSentinel(redis),

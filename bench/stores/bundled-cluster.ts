@@ -5,7 +5,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { type LocalCluster, startLocalCluster } from '../../server/process/local-cluster.js';
 import { ServerError } from '../../server/server-error.js';
 import type { PlannedCluster } from '../config/bench-plan.js';
+import { NoEffectError } from '../faults/fault-runner.js';
 import { needOwnNetwork, type PlannedFault } from '../faults/index.js';
+import { nodeText } from '../faults/planned-fault.js';
 import { cutLinks } from './cut-links.js';
 import type { NodeControl, StartedStore } from './started-store.js';
 
@@ -23,6 +25,7 @@ export async function startBundledCluster(
   const { nodes, ringSize, n, r, w, consistency, dataDir, durability } = plan;
   const lost: string[] = [];
   const killed = new Set<number>();
+  const down = new Set<number>();
   const data =
     dataDir === undefined ? undefined : { directory: dataDir, durability: durabilityOf(durability) };
   const cluster: LocalCluster = await startSomewhere(mayGetFaults || faults.length > 0, (basePort) =>
@@ -37,6 +40,7 @@ export async function startBundledCluster(
       data,
       ownHosts: needOwnNetwork(faults),
       onExit: (index) => {
+        down.add(index);
         if (killed.has(index)) return;
         const { name } = cluster.members[index]!;
         lost.push(name);
@@ -60,7 +64,7 @@ export async function startBundledCluster(
     product: 'rkv',
     pids: () => cluster.members.map(({ pid }) => pid),
     stop: () => cluster.stop(),
-    control: controlOf(cluster, killed),
+    control: controlOf(cluster, killed, down),
   };
 }
 
@@ -89,21 +93,28 @@ async function startSomewhere<T>(isNumbered: boolean, start: (basePort: number) 
   }
 }
 
-/** `killed` holds the servers that a fault has killed. */
-function controlOf(cluster: LocalCluster, killed: Set<number>): NodeControl {
+/** `killed` holds the servers that a fault has killed, and `down` those that have exited for any reason. */
+function controlOf(cluster: LocalCluster, killed: Set<number>, down: Set<number>): NodeControl {
+  const checkRunning = (nodes: readonly number[]): void => {
+    const stopped = nodes.find((node) => down.has(node) || killed.has(node));
+    if (stopped !== undefined) throw new NoEffectError(`${nodeText(stopped)} was not running`);
+  };
   const signal = async (nodes: readonly number[], name: NodeJS.Signals): Promise<void> => {
     await Promise.all(nodes.map((node) => cluster.kill(node, name)));
   };
   return {
-    kill: (node) => {
+    kill: async (node) => {
+      checkRunning([node]);
       killed.add(node);
       return signal([node], 'SIGKILL');
     },
     restart: async (node) => {
       await cluster.restart(node);
       killed.delete(node);
+      down.delete(node);
     },
     pause: async (nodes) => {
+      checkRunning(nodes);
       const guard = new PauseGuard(nodes.map((node) => cluster.members[node]!.pid));
       await signal(nodes, 'SIGSTOP');
       return async () => {

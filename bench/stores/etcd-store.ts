@@ -1,7 +1,9 @@
 // etcd, with one member by default and more with `--nodes`.
 import { join } from 'node:path';
 import { nodeText } from '../faults/planned-fault.js';
-import type { NodeAddress, StoreDefinition } from './store-definition.js';
+import { inHomebrew } from './homebrew.js';
+import { isolateEtcd } from './isolate-etcd.js';
+import type { BuiltInStore, NodeAddress } from './store-definition.js';
 
 interface MemberStatus {
   header: { member_id: string };
@@ -9,12 +11,13 @@ interface MemberStatus {
   leader?: string;
 }
 
-export const etcd: StoreDefinition = {
+export const etcd: BuiltInStore = {
   name: 'etcd',
-  program: 'etcd',
+  program: ['etcd', ...inHomebrew('etcd', 'etcd')],
   install: '"apt install etcd-server" or "brew install etcd"',
   driver: 'etcd',
   reservedFlags: ['--data-dir', '--listen-client-urls', '--listen-peer-urls', '--config-file'],
+  isolate: isolateEtcd,
   args: ({ host, port, nodes, index, folder, args, failureTimeoutMs }) => {
     const clients = `${args.includes('--cert-file') ? 'https' : 'http'}://${host}:${port}`;
     const peers = nodes.map((node) => `http://${node.host}:${node.peerPort}`);
@@ -44,7 +47,7 @@ export const etcd: StoreDefinition = {
   // A member answers no request until the cluster has a leader, so any reply means that it is ready.
   isReady: async ({ host, port, args }) => {
     if (args.includes('--cert-file')) return true;
-    await (await fetch(`http://${host}:${port}/version`, { signal: AbortSignal.timeout(5000) })).text();
+    await send({ host, port }, '/version', 5000);
     return true;
   },
   cluster: {
@@ -60,10 +63,26 @@ export const etcd: StoreDefinition = {
 };
 
 /** A member answers this from its own state, so it also works without a quorum. */
-async function statusOf({ host, port }: NodeAddress): Promise<MemberStatus> {
-  const request = { method: 'POST', body: '{}', signal: AbortSignal.timeout(1000) };
-  const reply = await fetch(`http://${host}:${port}/v3/maintenance/status`, request);
-  const text = await reply.text();
-  if (!reply.ok) throw new Error(`the status request failed with HTTP ${reply.status}`);
+async function statusOf(node: NodeAddress): Promise<MemberStatus> {
+  const { status, text } = await send(node, '/v3/maintenance/status', 1000, '{}');
+  if (status !== 200) throw new Error(`the status request failed with HTTP ${status}`);
   return JSON.parse(text) as MemberStatus;
+}
+
+/** This does not use `fetch`, which can be configured to go through a proxy. */
+async function send(
+  { host, port }: Pick<NodeAddress, 'host' | 'port'>,
+  path: string,
+  timeoutMs: number,
+  body: string | null = null,
+): Promise<{ status: number; text: string }> {
+  const { Client } = await import('undici');
+  const client = new Client(`http://${host}:${port}`, { connect: { timeout: timeoutMs } });
+  try {
+    const method = body === null ? 'GET' : 'POST';
+    const reply = await client.request({ method, path, body, signal: AbortSignal.timeout(timeoutMs) });
+    return { status: reply.statusCode, text: await reply.body.text() };
+  } finally {
+    await client.destroy();
+  }
 }

@@ -2,20 +2,15 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import * as z from 'zod';
-import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { readFlags } from '../config/config-layer.js';
 import { dashed, flagNames, flagOf } from '../config/flags.js';
 import { importUserModule } from '../config/import-user-module.js';
-import {
-  type PlannedLaunch,
-  type PlannedStore,
-  type PlannedTopology,
-  parseStoreSpec,
-} from '../config/plan-store.js';
+import { type PlannedStore, type PlannedTopology, parseStoreSpec } from '../config/plan-store.js';
 import type { BenchConfigInput } from '../config/schema.js';
 import { builtInStores } from './built-in-stores.js';
 import { failureTimeoutMsDefault } from './node-group.js';
-import type { ClusterDefinition, StoreDefinition } from './store-definition.js';
+import type { ClusterDefinition, LoadedStore, StoreDefinition } from './store-definition.js';
 
 export interface FoundStore {
   store: PlannedStore;
@@ -35,6 +30,8 @@ export async function findStore(text: string, pin: boolean): Promise<FoundStore>
   if (spec.type === 'url') return { store: { label }, layer: { endpoints: [spec.url] } };
   if (spec.type === 'kind' && spec.kind === 'rkv')
     return { store: { label }, layer: { driver: 'rkv', endpoints: [], ...clusterSettings(spec.args) } };
+  if (process.platform === 'win32')
+    refuse(`rkv cannot start ${label} on Windows; start it yourself and give its URL, or run rkv in WSL`);
   const name = spec.type === 'kind' ? spec.kind : resolve(spec.path);
   const definition = await loadStoreDefinition(name);
   const base = spec.type === 'kind' ? '.' : dirname(name);
@@ -72,24 +69,6 @@ function splitClusterFlags(words: readonly string[]): [own: string[], others: st
   return [own, others];
 }
 
-/** Rejects arguments that work for a single server but would break the cluster, or make its report wrong. */
-export async function clusterArgumentProblems(
-  launch: PlannedLaunch | undefined,
-): Promise<ConfigurationProblem[]> {
-  if (launch?.cluster === undefined) return [];
-  const { reservedFlags = [], failureSettings } =
-    (await loadStoreDefinition(launch.definition)).cluster ?? {};
-  const timeouts = (failureSettings?.(failureTimeoutMsDefault) ?? []).map((one) => `--${one.split(' ')[0]}`);
-  return launch.args.flatMap((word) => {
-    const flag = word.split('=')[0]!;
-    if (timeouts.includes(flag))
-      return [{ path: 'store', message: `rkv sets ${flag} itself; use --failure-timeout instead` }];
-    if (!reservedFlags.includes(flag)) return [];
-    const message = `rkv cannot run a cluster with ${flag}; remove it, or start the cluster yourself and give its URL`;
-    return [{ path: 'store', message }];
-  });
-}
-
 const callback = z.custom((value) => typeof value === 'function', 'expected a function');
 const definitionSchema = z.strictObject({
   name: z.string().min(1),
@@ -120,7 +99,7 @@ const definitionSchema = z.strictObject({
 });
 
 /** `name` is a built-in kind or the absolute path of a module. */
-export async function loadStoreDefinition(name: string): Promise<StoreDefinition> {
+export async function loadStoreDefinition(name: string): Promise<LoadedStore> {
   if (Object.hasOwn(builtInStores, name)) return builtInStores[name as keyof typeof builtInStores];
   if (!existsSync(name)) refuse(`there is no file "${name}"`);
   const exported = await importUserModule(name, 'store');
@@ -154,8 +133,7 @@ function isExecutable(path: string): boolean {
 
 function missingProgram({ program, install }: StoreDefinition, given: string | undefined): string {
   if (given !== undefined) return `"${given}" is not an executable file; check the path (${resolve(given)})`;
-  const advice =
-    install === undefined ? 'install it, or add its folder to PATH' : `install it with ${install}`;
+  const advice = `install it${install === undefined ? '' : ` with ${install}`}, or add its folder to PATH`;
   return `${[program].flat()[0]} is not installed; ${advice}`;
 }
 

@@ -3,17 +3,15 @@
 // folder.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chownSync, closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
+import { chownSync, closeSync, fstatSync, mkdirSync, openSync, readSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
-import { processTree } from './probes/process-usage.js';
+import { processTree } from './process-tree.js';
 
 /** How long a process may take to handle its stop signal before it is killed. */
 const stopMsMax = 5000;
-const logBytesShown = 2000;
-const logLinesShown = 12;
 
 /**
  * Each input line is the complete list of what to kill, starting with the server's process group. $1 is the folder,
@@ -41,8 +39,8 @@ export interface GuardedProcess {
   readonly isRunning: boolean;
   /** Resolves with how the process ended, such as `code 1` or `SIGKILL`. */
   readonly exited: Promise<string>;
-  /** Signals the process and all of its descendants. */
-  signal(name: NodeJS.Signals): void;
+  /** Signals the process and all of its descendants. Returns false if they could not be listed. */
+  signal(name: NodeJS.Signals): boolean;
 }
 
 interface GuardedFolderOptions {
@@ -85,16 +83,24 @@ export class GuardedFolder {
     }
   }
 
+  /** Creates a file that only the programs' user can read. */
+  write(name: string, text: string): void {
+    const path = join(this.path, name);
+    writeFileSync(path, text, { mode: 0o600 });
+    if (this.owner !== undefined) chownSync(path, this.owner.uid, this.owner.gid);
+  }
+
   /**
    * Starts a program in a new process group, so that Ctrl-C does not reach the program. The program's output
    * is appended to the log file.
    */
-  spawn(command: readonly string[]): GuardedProcess {
+  spawn(command: readonly string[], env: NodeJS.ProcessEnv): GuardedProcess {
     const log = openSync(this.#logPath, 'a');
     this.#latestLogFrom = fstatSync(log).size;
     const child = spawn('/bin/sh', ['-c', gateScript, 'rkv', ...command], {
       ...this.owner,
       cwd: this.path,
+      env,
       stdio: ['pipe', log, log],
       detached: true,
     });
@@ -119,12 +125,17 @@ export class GuardedFolder {
         return how;
       }),
       signal: (name) => {
-        if (!running.has(started)) return;
-        const descendants = processTree(pid).slice(1);
-        running.set(started, name === 'SIGSTOP' ? descendants : []);
-        if (name === 'SIGSTOP') this.#tellGuard();
+        if (!running.has(started)) return true;
+        const isPause = name === 'SIGSTOP';
+        // The server is paused first, so that it cannot fork after its descendants have been listed.
+        if (isPause) trySignal(-pid, name);
+        const tree = processTree(pid);
+        const descendants = tree?.slice(1) ?? running.get(started)!;
+        running.set(started, isPause ? descendants : []);
+        if (isPause) this.#tellGuard();
         for (const target of [-pid, ...descendants]) trySignal(target, name);
         this.#tellGuard();
+        return tree !== undefined;
       },
     };
     running.set(started, []);
@@ -133,9 +144,9 @@ export class GuardedFolder {
     return started;
   }
 
-  /** Returns the last lines that the latest program wrote. */
-  logTail(): string {
-    return this.log(logBytesShown, this.#latestLogFrom).trim().split('\n').slice(-logLinesShown).join('\n');
+  /** Returns the end of what the latest program wrote. */
+  latestLog(bytesMax: number): string {
+    return this.log(bytesMax, this.#latestLogFrom);
   }
 
   /** Returns the end of what the programs wrote, starting no earlier than the offset `from`. */

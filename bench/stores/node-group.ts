@@ -2,10 +2,11 @@
 // beside it. Faults treat the two as one machine.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
+import type { Undo } from '../faults/fault-runner.js';
 import { nodeText } from '../faults/planned-fault.js';
 import { freePorts, type NodePorts } from './free-ports.js';
 import type { NodeNetwork } from './node-network.js';
-import type { NodeRole, StoreDefinition, StoreNodeOptions } from './store-definition.js';
+import type { LoadedStore, NodeRole, StoreDefinition, StoreNodeOptions } from './store-definition.js';
 import { StoreNode } from './store-node.js';
 
 export const failureTimeoutMsDefault = 1000;
@@ -16,7 +17,7 @@ const memberRestartMsMax = 30_000;
 const pollMs = 50;
 
 export interface GroupRequest extends Pick<StoreNodeOptions, 'program' | 'args' | 'connections'> {
-  definition: StoreDefinition;
+  definition: LoadedStore;
   nodes?: number | undefined;
   failureTimeoutMs?: number | undefined;
   /** Without it, all nodes listen on 127.0.0.1. */
@@ -92,8 +93,17 @@ export class NodeGroup {
     await Promise.all(this.#processesOf(node).map((one) => one.restart(waitMsMax)));
   }
 
-  signal(node: number, name: NodeJS.Signals): void {
-    for (const one of this.#processesOf(node)) one.signal(name);
+  /** Pauses all of the nodes or none. Resolves with a function that resumes them. */
+  async pause(nodes: readonly number[]): Promise<Undo> {
+    const undos: Undo[] = [];
+    const resume = async (): Promise<void> => void (await Promise.all(undos.map((undo) => undo())));
+    try {
+      for (const one of nodes.flatMap((node) => this.#processesOf(node))) undos.push(one.pause());
+    } catch (error) {
+      await resume();
+      throw error;
+    }
+    return resume;
   }
 
   async stop(): Promise<void> {
@@ -106,7 +116,9 @@ export class NodeGroup {
 
   async #start(): Promise<void> {
     const { definition, nodes: count = 1, network, ports = freePorts, prefix = [], onLost } = this.#request;
-    const { program, args, connections, signal, failureTimeoutMs = failureTimeoutMsDefault } = this.#request;
+    const { program, connections, signal, failureTimeoutMs = failureTimeoutMsDefault } = this.#request;
+    const isolation = definition.isolate?.(this.#request.args, process.env);
+    const { args } = isolation ?? this.#request;
     const nodes = (await ports(count)).map((one, node) => ({
       host: network?.hostOf(node) ?? '127.0.0.1',
       ...one,
@@ -118,6 +130,7 @@ export class NodeGroup {
             ...address,
             program,
             args,
+            isolation,
             connections,
             signal,
             nodes,

@@ -9,13 +9,13 @@ import {
   replicationRole,
   serverArgs,
 } from './redis-store.js';
-import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
+import type { BuiltInStore, StoreNodeOptions } from './store-definition.js';
 
 const slots = 16_384;
 const mastersMin = 3;
 const pollMs = 50;
 
-export function asCluster(server: StoreDefinition): StoreDefinition {
+export function asCluster(server: BuiltInStore): BuiltInStore {
   return {
     ...server,
     args: (node) => [

@@ -11,11 +11,11 @@ import {
   replicationRole,
   serverArgs,
 } from './redis-store.js';
-import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
+import type { BuiltInStore, StoreNodeOptions } from './store-definition.js';
 
 const master = 'mymaster';
 
-export function withSentinel(server: StoreDefinition): StoreDefinition {
+export function withSentinel(server: BuiltInStore): BuiltInStore {
   return {
     ...server,
     driverOptions: { sentinel: { master } },

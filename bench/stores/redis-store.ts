@@ -1,28 +1,28 @@
 // A single Redis or Valkey server, and what the Sentinel and Cluster topologies share.
-import { join } from 'node:path';
 import { askServer } from '../../drivers/redis/resp/ask-server.js';
 import { ErrorReply, type ReplyValue } from '../../drivers/redis/resp/reply-value.js';
-import type { NodeRole, StoreDefinition, StoreNodeOptions } from './store-definition.js';
+import { inHomebrew } from './homebrew.js';
+import { isolateRedis } from './isolate-redis.js';
+import type { BuiltInStore, NodeRole, StoreNodeOptions } from './store-definition.js';
 
 interface Endpoint {
   host: string;
   port: number;
 }
 
-export const redis = redisLike('Redis', 'redis-server', '"apt install redis-server" or "brew install redis"');
-export const valkey = redisLike(
-  'Valkey',
-  'valkey-server',
-  '"apt install valkey-server" or "brew install valkey"',
-);
+export const redis = redisLike('Redis');
+export const valkey = redisLike('Valkey');
 
-function redisLike(name: string, program: string, install: string): StoreDefinition {
+function redisLike(name: string): BuiltInStore {
+  const formula = name.toLowerCase();
+  const program = `${formula}-server`;
   return {
     name,
-    program,
-    install,
+    program: [program, ...inHomebrew(formula, program)],
+    install: `"apt install ${program}" or "brew install ${formula}"`,
     driver: 'redis',
     reservedFlags: ['--port', '--bind', '--dir', '--daemonize'],
+    isolate: isolateRedis,
     args: serverArgs,
   };
 }
@@ -47,11 +47,6 @@ export function serverArgs(node: StoreNodeOptions, defaults: readonly string[] =
     `${port}`,
     '--dir',
     folder,
-    // These override a configuration file.
-    '--daemonize',
-    'no',
-    '--pidfile',
-    join(folder, 'pid'),
   ];
 }
 

@@ -100,12 +100,7 @@ function accessTo(
     control: {
       kill: (node) => group.kill(node),
       restart: (node) => group.restart(node),
-      pause: async (nodes) => {
-        for (const node of nodes) group.signal(node, 'SIGSTOP');
-        return async () => {
-          for (const node of nodes) group.signal(node, 'SIGCONT');
-        };
-      },
+      pause: (nodes) => group.pause(nodes),
       cutOff: network && ((nodes) => network.cutOff(nodes)),
     },
   };

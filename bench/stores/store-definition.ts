@@ -1,4 +1,5 @@
 // Describes how to start a store. The built-in kinds and users' modules use the same interface.
+import type { Isolate } from './isolation.js';
 
 export interface NodeAddress {
   /** The local address and the free port that the server must listen on. */
@@ -60,6 +61,15 @@ export interface StoreDefinition {
   isReady?(node: StoreNodeOptions): boolean | Promise<boolean>;
   /** Set this if the store can run on several nodes. They all start at the same time. */
   readonly cluster?: ClusterDefinition;
+}
+
+/** A store that rkv can start. Only the author of a module knows its settings, so it has no `isolate`. */
+export interface LoadedStore extends StoreDefinition {
+  readonly isolate?: Isolate;
+}
+
+export interface BuiltInStore extends LoadedStore {
+  readonly isolate: Isolate;
 }
 
 export type NodeRole = 'leader' | 'follower';

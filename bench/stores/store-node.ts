@@ -5,15 +5,25 @@ import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { redactText } from '../../platform/redact.js';
 import { RkvError } from '../../platform/rkv-error.js';
+import { NoEffectError, type Undo } from '../faults/fault-runner.js';
+import { nodeText } from '../faults/planned-fault.js';
 import { GuardedFolder, type GuardedProcess } from './guarded-folder.js';
+import type { Isolation } from './isolation.js';
+import { logExcerpt } from './log-excerpt.js';
+import { watchForAnswer } from './pause-check.js';
 import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
+import { storeEnvironment } from './store-environment.js';
 
 const startMsMax = 120_000;
 const pollMs = 10;
 const logBytesKept = 1024 * 1024;
+const logBytesSearched = 64 * 1024;
+/** How long a killed server's port may stay open, because its descendants exit a moment after it. */
+const portCloseMsMax = 2000;
 
 export interface NodeRequest extends Omit<StoreNodeOptions, 'folder'> {
   definition: StoreDefinition;
+  isolation?: Pick<Isolation, 'files' | 'hiddenVariables'> | undefined;
   /** The port that shows that the process is up, if it is not `port`. */
   listensOn?: number;
   /** A command that the server runs under, such as `taskset -c 0-3`. */
@@ -66,11 +76,49 @@ export class StoreNode {
     this.#process?.signal(name);
   }
 
-  /** Kills the server and keeps its data. */
+  /** Pauses the server. The function that resumes it rejects if the server kept answering. */
+  pause(): Undo {
+    const server = this.#runningProcess();
+    if (!server.signal('SIGSTOP')) {
+      server.signal('SIGCONT');
+      throw new NoEffectError("rkv cannot list the server's processes to pause them; install ps");
+    }
+    const hasAnswered = watchForAnswer({ host: this.options.host, port: this.#port });
+    return async () => {
+      const isMissed = hasAnswered() && server.isRunning;
+      server.signal('SIGCONT');
+      if (isMissed) throw this.#outOfReach('kept answering');
+    };
+  }
+
+  /** Kills the server and keeps its data. Rejects if it was not running, or if it still is. */
   async kill(): Promise<void> {
+    this.#runningProcess();
+    await this.#end();
+  }
+
+  async #end(): Promise<void> {
     this.#state = 'stopped';
+    if (this.#process === undefined) return;
     this.signal('SIGKILL');
-    await this.#process?.exited;
+    await this.#process.exited;
+    const deadlineMs = performance.now() + portCloseMsMax;
+    while (await this.#isListening()) {
+      if (performance.now() > deadlineMs) throw this.#outOfReach('still accepts connections');
+      await sleep(pollMs);
+    }
+  }
+
+  #runningProcess(): GuardedProcess {
+    if (this.#process?.isRunning) return this.#process;
+    throw new NoEffectError(`${nodeText(this.options.index)} was not running`);
+  }
+
+  #outOfReach(what: string): NoEffectError {
+    const { index, program } = this.options;
+    return new NoEffectError(
+      `${nodeText(index)} ${what}, so its server is not a descendant of ${basename(program)}; run the server in the foreground, or use a command fault`,
+    );
   }
 
   /**
@@ -78,11 +126,11 @@ export class StoreNode {
    * server is ready.
    */
   async restart(waitMsMax = startMsMax): Promise<void> {
-    const { definition, program, prefix = [], onLost } = this.#request;
-    await this.kill();
+    const { definition, program, onLost } = this.#request;
+    await this.#end();
     this.#throwIfStopped();
     this.#state = 'starting';
-    const server = this.#folder.spawn([...prefix, program, ...definition.args(this.options)]);
+    const server = this.#spawn([program, ...definition.args(this.options)]);
     this.#process = server;
     await this.#waitFor(program, waitMsMax, async () => {
       const isReady = await this.#isReady();
@@ -116,21 +164,35 @@ export class StoreNode {
     if (this.#isRemoved) throw new RkvError('the store has been stopped');
   }
 
+  #spawn(command: readonly string[]): GuardedProcess {
+    const { prefix = [], isolation } = this.#request;
+    const env = storeEnvironment(process.env, this.options, isolation?.hiddenVariables);
+    return this.#folder.spawn([...prefix, ...command], env);
+  }
+
   async #initialize(): Promise<void> {
+    for (const [name, text] of Object.entries(this.#request.isolation?.files ?? {}))
+      this.#folder.write(name, text);
     const command = await this.#request.definition.initialize?.(this.options);
     if (command?.[0] === undefined) return;
     this.#throwIfStopped();
-    const running = this.#folder.spawn([...(this.#request.prefix ?? []), ...command]);
+    const running = this.#spawn(command);
     await this.#waitFor(command[0], startMsMax, async () => !running.isRunning);
     const how = await running.exited;
     if (how !== 'code 0') throw this.failure(`exited with ${how}`, command[0]);
   }
 
-  async #isReady(): Promise<boolean> {
+  async #isListening(): Promise<boolean> {
     const socket = connect({ host: this.options.host, port: this.#port, timeout: 2000 });
     socket.once('timeout', () => socket.destroy(new Error('timed out')));
+    const isConnected = await once(socket, 'connect').then(Boolean, () => false);
+    socket.destroy();
+    return isConnected;
+  }
+
+  async #isReady(): Promise<boolean> {
+    if (!(await this.#isListening())) return false;
     try {
-      await once(socket, 'connect').finally(() => socket.destroy());
       const answer = this.#request.definition.isReady?.(this.options) ?? true;
       // A check that hangs must not block Ctrl-C or the deadline.
       return await Promise.race([answer, sleep(2000, false, { ref: false })]);
@@ -151,7 +213,7 @@ export class StoreNode {
 
   /** Returns an error that ends with the server's log. `what` completes a sentence about the program. */
   failure(what: string, program = this.options.program): RkvError {
-    const log = printable(() => this.#folder.logTail());
+    const log = logExcerpt(printable(() => this.#folder.latestLog(logBytesSearched)));
     const isDenied = this.#folder.owner !== undefined && /permission denied/i.test(log);
     const user = isDenied
       ? ' It refuses to run as root, so the user nobody must be able to read its files.'

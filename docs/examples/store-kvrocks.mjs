@@ -8,6 +8,10 @@ export default defineStore({
   program: 'kvrocks',
   install: '"conda install -c conda-forge kvrocks"',
   driver: 'redis',
-  reservedFlags: ['--bind', '--port', '--dir', '--daemonize'],
+  // A module must keep the server in its folder. A configuration file could name any of the other settings.
+  reservedFlags: [
+    ...['--bind', '--port', '--tls-port', '--unixsocket', '--replicaof', '--slaveof', '--daemonize'],
+    ...['--dir', '--log-dir', '--backup-dir', '--pidfile', '-c', '--config'],
+  ],
   args: ({ host, port, folder, args }) => ['--bind', host, '--port', `${port}`, '--dir', folder, ...args],
 });

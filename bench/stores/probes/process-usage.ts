@@ -1,5 +1,5 @@
 // Reads the CPU time and memory of processes and their descendants from /proc. Other systems report nothing.
-import { readdirSync, readFileSync } from 'node:fs';
+import { ofThreads, processTree, readProc } from '../process-tree.js';
 
 export interface ProcessUsage {
   cpuUs: number;
@@ -10,12 +10,6 @@ export interface ProcessUsage {
 /** /proc reports CPU time in hundredths of a second, regardless of the kernel's tick rate. */
 const tickUs = 10_000;
 const attemptsMax = 3;
-
-/** Returns `pid`, followed by all of its descendants. */
-export function processTree(pid: number): number[] {
-  const children = ofThreads(pid, 'children').flatMap((text) => text.match(/\d+/g) ?? []);
-  return [pid, ...children.flatMap((child) => processTree(Number(child)))];
-}
 
 /**
  * Adds up the CPU time and memory of several servers. The CPU time of a server that has exited stays in the
@@ -42,7 +36,7 @@ function treeUsage(root: number): ProcessUsage | undefined {
   for (let attempt = 1; ; attempt++) {
     const before = timesOf(root);
     if (before === undefined) return undefined;
-    const pids = processTree(root);
+    const pids = processTree(root) ?? [root];
     const cpuUs = pids.reduce((sum, pid) => sum + cpuUsOf(pid), 0);
     // Retry if a child exited during the scan. Its CPU time moves to its parent, so it could be counted twice
     // or not at all.
@@ -68,7 +62,7 @@ function cpuUsOf(pid: number): number {
 
 function timesOf(pid: number): { ownUs: number; childrenUs: number } | undefined {
   // The program name in parentheses can contain any character.
-  const fields = readText(`/proc/${pid}/stat`)
+  const fields = readProc(`${pid}/stat`)
     .replace(/^.*\) /s, '')
     .split(' ');
   if (fields.length < 15) return undefined;
@@ -77,24 +71,8 @@ function timesOf(pid: number): { ownUs: number; childrenUs: number } | undefined
 }
 
 function memoryOf(pid: number): { ownBytes: number; sharedBytes: number } {
-  const status = readText(`/proc/${pid}/status`);
+  const status = readProc(`${pid}/status`);
   const bytesOf = (name: RegExp): number => Number(name.exec(status)?.[1] ?? 0) * 1024;
   const ownBytes = bytesOf(/^RssAnon:\s+(\d+)/m);
   return { ownBytes, sharedBytes: bytesOf(/^VmRSS:\s+(\d+)/m) - ownBytes };
-}
-
-function ofThreads(pid: number, file: string): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`).map((thread) => readText(`/proc/${pid}/task/${thread}/${file}`));
-  } catch {
-    return [];
-  }
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
-  }
 }

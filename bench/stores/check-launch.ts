@@ -1,0 +1,54 @@
+// Checks a plan against the store that rkv would start for it and against this machine, before anything runs.
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
+import { RkvError } from '../../platform/rkv-error.js';
+import type { BenchPlan } from '../config/bench-plan.js';
+import type { PlannedLaunch } from '../config/plan-store.js';
+import { loadStoreDefinition } from './find-store.js';
+import { failureTimeoutMsDefault } from './node-group.js';
+import type { ClusterDefinition } from './store-definition.js';
+
+interface LaunchCheck {
+  problems: ConfigurationProblem[];
+  /** Says which of the user's settings the store will not get. */
+  notes: string[];
+}
+
+export async function checkLaunch(
+  { store, faults }: Pick<BenchPlan, 'store' | 'faults'>,
+  platform = process.platform,
+): Promise<LaunchCheck> {
+  const refused = (path: string, messages: readonly string[]): LaunchCheck => ({
+    problems: messages.map((message) => ({ path, message })),
+    notes: [],
+  });
+  if (platform === 'win32' && faults.some(({ kind }) => kind === 'pause'))
+    return refused('faults', ['Windows cannot pause a process; use kill or delay, or run rkv in WSL']);
+  if (store?.launch === undefined) return refused('store', []);
+  const { launch, label } = store;
+  const { cluster, isolate } = await loadStoreDefinition(launch.definition);
+  const messages = launch.cluster === undefined ? [] : clusterArgumentProblems(launch, cluster);
+  if (messages.length > 0) return refused('store', messages);
+  try {
+    const { overridden = [], hiddenVariables = [] } = isolate?.(launch.args, process.env) ?? {};
+    const names = [...new Set([...overridden, ...hiddenVariables])].join(', ');
+    const note = `To keep ${label} in its own folder and on its own ports, rkv overrides: ${names}.`;
+    return { problems: [], notes: names === '' ? [] : [note] };
+  } catch (error) {
+    if (!(error instanceof RkvError)) throw error;
+    return refused('store', [error.message]);
+  }
+}
+
+/** Rejects arguments that work for a single server but would break the cluster, or make its report wrong. */
+function clusterArgumentProblems({ args }: PlannedLaunch, cluster: ClusterDefinition | undefined): string[] {
+  const { reservedFlags = [], failureSettings } = cluster ?? {};
+  const timeouts = (failureSettings?.(failureTimeoutMsDefault) ?? []).map((one) => `--${one.split(' ')[0]}`);
+  return args.flatMap((word) => {
+    const flag = word.split('=')[0]!;
+    if (timeouts.includes(flag)) return [`rkv sets ${flag} itself; use --failure-timeout instead`];
+    if (!reservedFlags.includes(flag)) return [];
+    return [
+      `rkv cannot run a cluster with ${flag}; remove it, or start the cluster yourself and give its URL`,
+    ];
+  });
+}

@@ -1,0 +1,113 @@
+// Isolates Redis and Valkey. The server gets a filtered copy of each configuration file. Overriding the settings with
+// later flags would not be enough: the server opens its log file while it parses the line, and CONFIG REWRITE and ACL SAVE
+// write to the original files.
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { RkvError } from '../../platform/rkv-error.js';
+import { splitWords } from '../workload/custom-commands/split-words.js';
+import { configReader, type Isolation, refuseSetting } from './isolation.js';
+
+const outward = new RegExp(
+  `^(?:${[
+    'dir|pidfile|logfile|syslog-enabled|cluster-config-file|daemonize|supervised',
+    'port|bind|bind-source-addr|unixsocket.*|tls-port|tls-replication|tls-cluster|cluster-port|rdma-(?:bind|port)',
+    'replicaof|slaveof|(?:cluster|replica|slave)-announce-.*',
+    // These are KeyDB's.
+    'storage-provider|scratch-file-path|db-s3-object',
+  ].join('|')})$`,
+);
+/** These are relative to `dir`. Not every version rejects a path in them. */
+const dataFile = /(?:filename|dirname)$/;
+const turnedOff = ['', 'no', '0'];
+
+export function isolateRedis(args: readonly string[]): Isolation {
+  const config = new RedisConfig();
+  const [first] = args;
+  const hasFile = first?.startsWith('-') === false;
+  const kept = hasFile ? [config.copy(resolve(first))] : [];
+  for (const words of directivesOf(args.slice(hasFile ? 1 : 0))) {
+    // The server appends a flag to its configuration as it is, so one argument can hold a name and its values.
+    const [name = '', ...values] = wordsOf(words[0]!.replace(/^--/, ''), 'an argument');
+    if (words[0]!.includes('\n')) refuseSetting(`--${name}`, 'contains a line break');
+    const change = config.filter(name.toLowerCase(), [...values, ...words.slice(1)], '.');
+    if (change === 'keep') kept.push(...words);
+    else for (const [setting, file] of change) kept.push(`--${setting}`, file);
+  }
+  return { args: kept, overridden: config.overridden, files: config.files };
+}
+
+function directivesOf(args: readonly string[]): string[][] {
+  const directives: string[][] = [];
+  for (const word of args)
+    if (word.startsWith('--') || directives.length === 0) directives.push([word]);
+    else directives.at(-1)!.push(word);
+  return directives;
+}
+
+class RedisConfig {
+  readonly overridden: string[] = [];
+  readonly files: Record<string, string> = {};
+  readonly #read = configReader();
+  /** The last `dir`, against which the server would resolve relative paths. */
+  #dir = '.';
+
+  /** Adds a filtered copy of a file, and returns its name. Lines keep their numbers, which the server's errors show. */
+  copy(path: string): string {
+    const lines = this.#read(path)
+      .split('\n')
+      .flatMap((line, index) => {
+        if (/^\s*(?:#|$)/.test(line)) return [''];
+        const [name = '', ...values] = wordsOf(line, `line ${index + 1} of ${path}`);
+        const change = this.filter(name.toLowerCase(), values, dirname(path));
+        if (change === 'keep') return [line];
+        return change.length === 0 ? [''] : change.map((words) => words.join(' '));
+      });
+    return this.#add(`${lines.join('\n')}\n`);
+  }
+
+  /** Returns `keep`, or the settings that replace this one. `near` is the folder of the file that has it. */
+  filter(name: string, values: readonly string[], near: string): 'keep' | [string, string][] {
+    const [value = ''] = values;
+    const locate = (path: string): string =>
+      [this.#dir, '.', near].map((base) => resolve(base, path)).find(existsSync) ?? resolve(near, path);
+    if (name === 'sentinel')
+      refuseSetting(
+        'sentinel',
+        'would watch and reconfigure other servers (--store redis-sentinel does not)',
+      );
+    if (name === 'include') return filesMatching(value, locate).map((file) => [name, this.copy(file)]);
+    if (name === 'aclfile' && value !== '') return [[name, this.#add(this.#read(locate(value)))]];
+    if (name === 'dir') this.#dir = resolve(this.#dir, value);
+    if (!outward.test(name) && !(dataFile.test(name) && /\/|^\.\.$/.test(value))) return 'keep';
+    if (!turnedOff.includes(value.toLowerCase())) this.overridden.push(name);
+    return [];
+  }
+
+  #add(text: string): string {
+    const name = `user-${Object.keys(this.files).length + 1}.conf`;
+    this.files[name] = text;
+    return name;
+  }
+}
+
+/** The error does not quote the line, which may hold a password. */
+function wordsOf(line: string, place: string): string[] {
+  try {
+    const words = splitWords(line.trim()).flat();
+    if (/^[\w.-]*$/.test(words[0] ?? '')) return words;
+  } catch {
+    // A quote is not closed.
+  }
+  throw new RkvError(`${place} is not a Redis setting; check its name and its quotes`);
+}
+
+function filesMatching(pattern: string, locate: (path: string) => string): string[] {
+  if (!/[*?[]/.test(pattern)) return [locate(pattern)];
+  if (/[*?[]/.test(dirname(pattern)) || pattern.includes('['))
+    throw new RkvError(`cannot expand "include ${pattern}"; use * and ? only, and only in the file name`);
+  const folder = locate(dirname(pattern));
+  const source = basename(pattern).replace(/\W/g, (mark) => ({ '*': '.*', '?': '.' })[mark] ?? `\\${mark}`);
+  const matches = new RegExp(`^(?!\\.)${source}$`);
+  const names = existsSync(folder) ? readdirSync(folder).filter((name) => matches.test(name)) : [];
+  return names.sort().map((name) => join(folder, name));
+}

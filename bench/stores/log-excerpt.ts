@@ -1,0 +1,24 @@
+// Picks the lines of a server's output that explain why it failed.
+
+const lastLines = 12;
+const earlierLinesMax = 4;
+const lineLengthMax = 500;
+const failure =
+  /\b(?:error|fatal|panic|invalid|illegal|unknown|unrecognized|not defined|cannot|can't|failed)\b/i;
+/** A usage text mentions errors without reporting one. */
+const usageStart = /^usage\b/i;
+
+/**
+ * Returns the last lines, preceded by the first lines that report a failure. Many programs follow their reason with a usage
+ * text, a stack trace or a page of general advice.
+ */
+export function logExcerpt(log: string): string {
+  const all = log.split('\n').filter((line) => line.trim() !== '');
+  const usageAt = all.findIndex((line) => usageStart.test(line));
+  const lines = usageAt > 0 ? all.slice(0, usageAt) : all;
+  const earlier = lines.slice(0, -lastLines).filter((line) => failure.test(line));
+  const gap = earlier.length > 0 ? ['...'] : [];
+  return [...earlier.slice(0, earlierLinesMax), ...gap, ...lines.slice(-lastLines)]
+    .map((line) => line.slice(0, lineLengthMax))
+    .join('\n');
+}

@@ -1,0 +1,22 @@
+// The environment of a program that rkv starts for a store.
+import type { StoreNodeOptions } from './store-definition.js';
+
+/** Through these, a server would report to the service manager of rkv, or take over its sockets. */
+const serviceVariables = ['NOTIFY_SOCKET', 'LISTEN_FDS', 'LISTEN_PID', 'WATCHDOG_USEC'];
+
+export function storeEnvironment(
+  env: NodeJS.ProcessEnv,
+  { folder, nodes }: Pick<StoreNodeOptions, 'folder' | 'nodes'>,
+  hidden: readonly string[] = [],
+): NodeJS.ProcessEnv {
+  const kept = Object.entries(env).filter(
+    ([name]) => !serviceVariables.includes(name) && !hidden.includes(name),
+  );
+  // The proxy itself stays, because a module's program may need it to download something.
+  const bypassed = [env.NO_PROXY, env.no_proxy, 'localhost', ...nodes.map(({ host }) => host)].filter(
+    Boolean,
+  );
+  const noProxy = bypassed.includes('*') ? '*' : [...new Set(bypassed)].join();
+  // MySQL deletes the temporary tables that it finds in TMPDIR when it starts, even those of another server.
+  return { ...Object.fromEntries(kept), TMPDIR: folder, NO_PROXY: noProxy, no_proxy: noProxy };
+}
