@@ -16,7 +16,7 @@ import { randomFaultNotes } from '../faults/plan-faults.js';
 import { type FoundDriver, findDriver } from '../load/find-driver.js';
 import { loadGeneratorResources, resourcesOfPlan } from '../load/generator-resources.js';
 import { Workload } from '../load/workload.js';
-import { clusterArgumentProblems } from '../stores/find-store.js';
+import { checkLaunch } from '../stores/check-launch.js';
 import { nodeNetworkMissing } from '../stores/node-network.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
 import { isolationNotes } from '../stores/own-network-problems.js';
@@ -66,8 +66,8 @@ export async function prepareRun(
     async () => resolveStorePlan(found?.driver ?? anyDriver, store, layers),
     problems,
   );
-  if (plan !== undefined)
-    problems.push(...networkProblems(plan), ...(await clusterArgumentProblems(plan.store?.launch)));
+  const launch = plan && (await checkLaunch(plan));
+  if (plan !== undefined) problems.push(...networkProblems(plan), ...launch!.problems);
   if (found !== undefined && plan !== undefined)
     problems.push(...endpointProblems(plan, found), ...proxyProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)
@@ -77,6 +77,7 @@ export async function prepareRun(
     ...prefixNotes(plan, found.driver),
     ...setupNotes(plan, found.driver),
     ...pathNotes(plan),
+    ...launch!.notes,
     ...isolationNotes(plan),
     ...randomFaultNotes(plan.faults, plan.randomSeed),
     ...(await addressNotes(plan.endpoints)),
