@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { conclusionSchema, outcomeSchema } from './checks.js';
 import { annotationSchema, faultReportSchema, topologySchema } from './fault-schema.js';
+import { flawSchema } from './flaws.js';
 import { failureClasses } from './tables.js';
 import { verificationSchema } from './verification-schema.js';
 
@@ -86,6 +87,8 @@ export type ErrorCount = z.infer<typeof errorCountSchema>;
 const verdictSchema = z.object({
   kind: z.enum(['VALID', 'GENERATOR-BOUND', 'UNSTABLE', 'INVALID']),
   reasons: z.array(z.string()),
+  /** The reasons as data, most serious first. */
+  flaws: z.array(flawSchema).optional(),
 });
 export type Verdict = z.infer<typeof verdictSchema>;
 

@@ -1,6 +1,7 @@
 // Formats the names, numbers and table of a sweep, so that the terminal, Markdown, charts and pages all
 // agree.
 import { counted, formatRate, percent } from './format.js';
+import { type MetricUnit, sweepMetrics } from './metrics.js';
 import {
   type Estimate,
   type MeasuredSweep,
@@ -12,43 +13,22 @@ import {
 } from './sweep.js';
 import { faultHeadings, faultMetricNames, spreadText } from './sweep-faults.js';
 
-interface MetricText {
-  readonly title: string;
-  /** The heading of the metric's table column. */
-  readonly heading: string;
-  /** The file name of the metric's chart, without the extension. */
-  readonly file: string;
-  format(value: number): string;
-}
-
-export const metricTexts: Readonly<Record<SweepMetric, MetricText>> = {
-  ops_per_second: {
-    title: 'Throughput',
-    heading: 'throughput',
-    file: 'throughput',
-    format: (value) => `${formatRate(Number(value.toPrecision(3)))} ops/s`,
-  },
-  p50_ms: { title: 'Median latency', heading: 'p50', file: 'p50', format: (ms) => timeText(ms * 1000) },
-  p99_ms: { title: 'p99 latency', heading: 'p99', file: 'p99', format: (ms) => timeText(ms * 1000) },
-  miss_ratio: {
-    title: 'Miss ratio',
-    heading: 'misses',
-    file: 'miss_ratio',
-    format: (share) => `${digits(share * 100)}%`,
-  },
-  store_cpu_us_per_op: {
-    title: 'Store CPU time per operation',
-    heading: 'CPU/op',
-    file: 'store_cpu',
-    format: timeText,
-  },
-  store_bytes_per_key: {
-    title: 'Bytes per key',
-    heading: 'bytes/key',
-    file: 'memory_per_key',
-    format: (bytes) => scaled(bytes, ['B', 'kB', 'MB']),
-  },
+const formats: Readonly<Record<MetricUnit, (value: number) => string>> = {
+  'ops/s': (value) => `${formatRate(Number(value.toPrecision(3)))} ops/s`,
+  ms: (ms) => timeText(ms * 1000),
+  share: (share) => `${digits(share * 100)}%`,
+  'us/op': timeText,
+  bytes: bytesText,
+  'bytes/s': (bytes) => `${bytesText(bytes)}/s`,
 };
+
+export const metricTexts = Object.fromEntries(
+  Object.entries(sweepMetrics).map(([name, row]) => [name, { ...row, format: formats[row.unit] }]),
+) as Readonly<Record<SweepMetric, (typeof sweepMetrics)[SweepMetric] & { format(value: number): string }>>;
+
+function bytesText(bytes: number): string {
+  return scaled(bytes, ['B', 'kB', 'MB']);
+}
 
 function timeText(us: number): string {
   return scaled(us, ['µs', 'ms', 's']);

@@ -2,21 +2,17 @@
 // the varied values, a cell is one store at one point, and a cell has one run per repeat.
 import * as z from 'zod';
 import { checkSchema, conclusionSchema } from './checks.js';
+import { flawSchema } from './flaws.js';
+import { type SweepMetric, sweepMetrics } from './metrics.js';
 import { cellFaultsSchema, runFaultsSchema } from './sweep-faults.js';
 
 export const sweepFileName = 'sweep.json';
 
 /** The metrics that a sweep estimates, ranks and draws. */
-export const sweepMetricNames = [
-  'ops_per_second',
-  'p50_ms',
-  'p99_ms',
-  'miss_ratio',
-  'store_cpu_us_per_op',
-  'store_bytes_per_key',
-] as const;
+export const sweepMetricNames = Object.keys(sweepMetrics) as SweepMetric[];
 const metricSchema = z.enum(sweepMetricNames);
-export type SweepMetric = z.infer<typeof metricSchema>;
+
+export type { SweepMetric };
 
 /** A run's verdict, or FAILED if it did not complete. The order is from best to worst. */
 export const sweepVerdicts = ['VALID', 'UNSTABLE', 'GENERATOR-BOUND', 'INVALID', 'FAILED'] as const;
@@ -38,8 +34,14 @@ const runSchema = z.object({
   reason: z.string().optional(),
   /** A metric is absent if the run has no data for it. */
   values: z.partialRecord(metricSchema, z.number()),
-  /** The metrics that have too few samples or are only a lower bound. They are shown but not ranked. */
+  /** The metrics that have too few samples or are only a lower bound. They are shown with a mark. */
   unreliable: z.array(metricSchema),
+  /** Those of `unreliable` whose true value can only be worse. They can lose a ranking, but not win it. */
+  flattered: z.array(metricSchema).optional(),
+  /** The flaws of the load generator, which may make the store look worse than it is. */
+  flaws: z.array(flawSchema).optional(),
+  /** Whether the store counted its data in memory or on disk. Sizes of different kinds are not ranked together. */
+  dataIn: z.string().optional(),
   /** The number of failed operations. */
   errors: index.nullable(),
   /** The run's thresholds, guarantees and other requested checks. */

@@ -2,19 +2,21 @@
 // agents started at different times. If a run stays within the limits below, the generator distorts no
 // percentile by more than about 10%.
 
+import type { Flaw } from '../../results/flaws.js';
 import { formatRate, percent } from '../../results/format.js';
 import type { AgentReport } from '../../results/schema.js';
-import { errorText, otherMachine, type Reason, type VerdictInput } from './verdict-input.js';
+import { effect, flaw, latencies, performance, slowedDown } from './flaw.js';
+import { errorText, otherMachine, type VerdictInput } from './verdict-input.js';
 
 /**
  * If a load thread is busier than this, the results show the limit of the generator rather than of the store.
  */
-export const busyShareMax = 0.9;
+const busyShareMax = 0.9;
 /** Operations may start late by this share of the p99 response time, or by `lagMsMin` if that is more. */
-export const lagShareMax = 0.1;
-export const lagMsMin = 1;
+const lagShareMax = 0.1;
+const lagMsMin = 1;
 /** Event loop delay distorts latencies when its p99 exceeds both this limit and the p99 service time. */
-export const loopDelayMsMax = 10;
+const loopDelayMsMax = 10;
 /** The maximum share of time in which due operations may wait for a worker. */
 export const limitedShareMax = 0.5;
 /** Above this CPU usage, the generator is likely waiting for a core. */
@@ -29,8 +31,8 @@ const droppedShareMax = 0.001;
 /**
  * Checks the load threads for delays. Each agent is checked separately, because totals would hide a slow one.
  */
-export function generatorReasons(input: VerdictInput): Reason[] {
-  if (input.agents.length === 0) return healthReasons(input);
+export function generatorFlaws(input: VerdictInput): Flaw[] {
+  if (input.agents.length === 0) return healthFlaws(input);
   return input.agents.flatMap((agent) => {
     const {
       name,
@@ -40,25 +42,41 @@ export function generatorReasons(input: VerdictInput): Reason[] {
       machineCpuShare,
     } = agent;
     const own = { ...input, scheduleLagMs, busyShare, loopDelayP99Ms: eventLoopDelayMs.p99, machineCpuShare };
-    const reasons = [...healthReasons(own), ...startReasons(agent, input)];
-    return reasons.map(({ advice, found }) => ({ advice, found: `agent ${name}: ${found}` }));
+    const flaws = [...healthFlaws(own), ...startFlaws(agent, input)];
+    return flaws.map((one) => ({ ...one, problem: `agent ${name}: ${one.problem}` }));
   });
 }
 
-function healthReasons(input: VerdictInput): Reason[] {
-  return [...busyReasons(input), ...proxyReasons(input), ...lagReasons(input)];
+function healthFlaws(input: VerdictInput): Flaw[] {
+  return [...busyFlaws(input), ...proxyFlaws(input), ...lagFlaws(input), ...loopDelayFlaws(input)];
 }
 
-function busyReasons({ busyShare }: VerdictInput): Reason[] {
+type BusyInput = Pick<
+  VerdictInput,
+  'busyShare' | 'workers' | 'ok' | 'failed' | 'measuredSeconds' | 'schedule'
+>;
+
+export function busyFlaws({ busyShare, workers, ok, failed, measuredSeconds, schedule }: BusyInput): Flaw[] {
   if (busyShare <= busyShareMax) return [];
-  const found = `a load thread was busy ${percent(busyShare)} of the time (limit ${percent(busyShareMax)}), so the store may be faster than shown`;
-  return [{ advice: 'Use more --threads or fewer --workers', found }];
+  const perSecond = Math.max(1, ok + failed) / measuredSeconds;
+  // No store exceeds the offered rate, or answers a worker more often than once per microsecond.
+  const upToFactor = Math.max(1, (schedule?.offeredPerSecond ?? workers * 1e6) / perSecond);
+  // An operation waits for the thread to serve every other worker, at most once on its way out and once back.
+  const upToMs = (2 * (workers - 1) * 1000) / perSecond;
+  return [
+    flaw('generator-saturated', {
+      problem: `a load thread was busy ${percent(busyShare)} of the time (limit ${percent(busyShareMax)}), so the store may be faster than shown`,
+      advice: 'Use more --threads or fewer --workers',
+      effects: [effect(['throughput'], 'too-low', { upToFactor }), effect(latencies, 'too-high', { upToMs })],
+    }),
+  ];
 }
 
-function proxyReasons({ proxyBusyShare = 0 }: VerdictInput): Reason[] {
+function proxyFlaws({ proxyBusyShare = 0 }: VerdictInput): Flaw[] {
   if (proxyBusyShare <= busyShareMax) return [];
-  const found = `the proxy for delay and reset faults was up to ${percent(proxyBusyShare)} busy (limit ${percent(busyShareMax)}), so the store may be faster than shown`;
-  return [{ advice: 'Use a lower --rate or fewer --workers', found }];
+  const problem = `the proxy for delay and reset faults was up to ${percent(proxyBusyShare)} busy (limit ${percent(busyShareMax)}), so the store may be faster than shown`;
+  const advice = 'Use a lower --rate or fewer --workers';
+  return [flaw('generator-saturated', { problem, advice, effects: slowedDown() })];
 }
 
 /**
@@ -67,53 +85,66 @@ function proxyReasons({ proxyBusyShare = 0 }: VerdictInput): Reason[] {
  */
 const explainedShareMin = 0.5;
 
-function lagReasons({
-  scheduleLagMs,
-  wakeLateMs = 0,
-  responseTimeMs,
-  serviceTimeMs,
-  loopDelayP99Ms,
-  machineCpuShare,
-}: VerdictInput): Reason[] {
-  const found: string[] = [];
-  const reasons: Reason[] = [];
-  if (scheduleLagMs !== null && responseTimeMs !== null) {
-    const bound = Math.max(lagMsMin, lagShareMax * responseTimeMs.p99);
-    const late = `operations started late by ${scheduleLagMs.p99.toFixed(2)} ms (p99; limit ${bound.toFixed(2)} ms)`;
-    if (scheduleLagMs.p99 > bound && wakeLateMs >= explainedShareMin * scheduleLagMs.p99)
-      reasons.push({
-        advice: 'Generate the load from a less busy machine',
-        found: `${late}, since this machine wakes sleeping threads late by ${wakeLateMs.toFixed(2)} ms`,
-      });
-    else if (scheduleLagMs.p99 > bound) found.push(late);
-  }
+/** Late starts add to response times only. `limitFlaws` reports it if they also cost throughput. */
+function lagFlaws(input: VerdictInput): Flaw[] {
+  const { scheduleLagMs, wakeLateMs = 0, responseTimeMs } = input;
+  if (scheduleLagMs === null || responseTimeMs === null) return [];
+  const bound = Math.max(lagMsMin, lagShareMax * responseTimeMs.p99);
+  if (scheduleLagMs.p99 <= bound) return [];
+  const late = `operations started late by ${scheduleLagMs.p99.toFixed(2)} ms (p99; limit ${bound.toFixed(2)} ms)`;
+  const isMachine = wakeLateMs >= explainedShareMin * scheduleLagMs.p99;
+  return [
+    flaw('generator-late', {
+      problem: isMachine
+        ? `${late}, since this machine wakes sleeping threads late by ${wakeLateMs.toFixed(2)} ms`
+        : late,
+      advice: isMachine ? 'Generate the load from a less busy machine' : lateAdvice(input),
+      effects: [effect(['response-time'], 'too-high', { upToMs: scheduleLagMs.p99 })],
+    }),
+  ];
+}
+
+/** A late event loop reads replies late, which also holds up the next operation of a closed loop. */
+function loopDelayFlaws(input: VerdictInput): Flaw[] {
+  const { loopDelayP99Ms, serviceTimeMs, schedule } = input;
   const bound = Math.max(loopDelayMsMax, serviceTimeMs?.p99 ?? 0);
-  if (loopDelayP99Ms > bound)
-    found.push(
-      `the load threads were late by ${loopDelayP99Ms.toFixed(1)} ms (p99; limit ${bound.toFixed(1)} ms)`,
-    );
+  if (loopDelayP99Ms <= bound) return [];
+  return [
+    flaw('generator-late', {
+      problem: `the load threads were late by ${loopDelayP99Ms.toFixed(1)} ms (p99; limit ${bound.toFixed(1)} ms)`,
+      advice: lateAdvice(input),
+      effects: [
+        effect(latencies, 'too-high', { upToMs: loopDelayP99Ms }),
+        ...(schedule === null ? [effect(['throughput'], 'too-low', { upToFactor: 2 })] : []),
+      ],
+    }),
+  ];
+}
+
+function lateAdvice({ machineCpuShare }: VerdictInput): string {
   const isBusy = machineCpuShare !== null && machineCpuShare > machineShareMax;
-  const advice = isBusy ? otherMachine : 'Use more --threads, a lower rate or an idle machine';
-  return [...reasons, ...found.map((one) => ({ advice, found: one }))];
+  return isBusy ? otherMachine : 'Use more --threads, a lower rate or an idle machine';
 }
 
 /** Agents' windows are merged as if they started together, so their start skew must be small. */
-function startReasons(
+function startFlaws(
   { startLateMs, clockUncertaintyMs }: AgentReport,
   { reportIntervalMs }: VerdictInput,
-): Reason[] {
+): Flaw[] {
   const skewMs = startLateMs + clockUncertaintyMs;
   const boundMs = startSkewShareMax * reportIntervalMs;
   if (skewMs <= boundMs) return [];
-  const found = `the agent started up to ${skewMs.toFixed(1)} ms later than the others (limit ${boundMs.toFixed(1)} ms; clock known to ±${clockUncertaintyMs.toFixed(1)} ms)`;
-  return [{ advice: 'Use a faster network or a longer --report-interval', found }];
+  const problem = `the agent started up to ${skewMs.toFixed(1)} ms later than the others (limit ${boundMs.toFixed(1)} ms; clock known to ±${clockUncertaintyMs.toFixed(1)} ms)`;
+  // The skew blurs the charts, but the totals count every operation once.
+  const advice = 'Use a faster network or a longer --report-interval';
+  return [flaw('agent-skew', { problem, advice, effects: [] })];
 }
 
 /**
  * Whether the workers were mainly busy with operations that failed. This is true if successful operations
  * took less than half of the workers' busy time.
  */
-export function failuresHeldWorkers({
+function failuresHeldWorkers({
   ok,
   failed,
   schedule,
@@ -126,43 +157,73 @@ export function failuresHeldWorkers({
   return (ok * (serviceTimeMs?.mean ?? 0)) / 1000 < busySeconds / 2;
 }
 
+/** Checks that the store received the offered load, and decides whose fault it is if not. */
+export function limitFlaws(input: VerdictInput): Flaw[] {
+  const shortfall = shortfallOf(input);
+  if (shortfall === undefined) return [];
+  const { schedule, workers, serviceTimeMs, errors } = input;
+  const { offeredPerSecond, achievedPerSecond, limitedShare, dropped } = schedule!;
+  if (failuresHeldWorkers(input)) {
+    const problem = `${shortfall}: failing operations kept all ${workers} workers busy (${errorText(errors)})`;
+    const advice = 'Check the store before you add workers';
+    return [flaw('store-overloaded', { problem, advice, effects: [effect(performance, 'unknown')] })];
+  }
+  const shortOfOffer = [
+    effect(['throughput'], 'too-low', { upToFactor: offeredPerSecond / Math.max(1, achievedPerSecond) }),
+    effect(['response-time'], 'too-high'),
+    // Service times were measured under less load than planned.
+    effect(['service-time'], 'too-low', { upToFactor: 2 }),
+  ];
+  const { mean = 0, min = 0 } = serviceTimeMs ?? {};
+  const neededAt = (serviceMs: number): number => (serviceMs / 1000) * offeredPerSecond;
+  const isGenerator =
+    busyFlaws(input).length > 0 || (loopDelayFlaws(input).length > 0 && workers >= neededAt(min));
+  if (isGenerator || (limitedShare === 0 && dropped === 0)) {
+    const problem = `${shortfall}, since the generator was late`;
+    return [
+      flaw('rate-not-reached', {
+        problem,
+        advice: 'Use more --threads or a lower rate',
+        effects: shortOfOffer,
+      }),
+    ];
+  }
+  const busy = `${shortfall}: all ${workers} workers were busy`;
+  if (limitedShare > 0 && workers >= slowdownMin * neededAt(min)) {
+    const problem = `${busy}, because the service time rose from ${min.toFixed(2)} ms at best to ${mean.toFixed(2)} ms on average`;
+    const advice = 'Use a lower rate, or add --workers to see whether the store can serve more';
+    // The numbers are those of an overloaded store, and nothing distorts them.
+    return [flaw('store-overloaded', { problem, advice, effects: [] })];
+  }
+  return [
+    flaw('too-few-workers', {
+      problem: `${busy}, and ${Math.ceil(neededAt(mean))} are needed at a mean service time of ${mean.toFixed(2)} ms`,
+      advice: 'Add --workers to see whether the store is the limit',
+      effects: shortOfOffer,
+    }),
+  ];
+}
+
 /**
- * Checks that the store received the offered load. `areHeld` means that the workers were busy with failures.
+ * Busy workers are blamed on the store if they could have carried the rate at this many times its fastest
+ * service time (Little's law). Otherwise even an idle store would have kept them busy.
  */
-export function limitReasons(input: VerdictInput, areHeld: boolean): Reason[] {
-  const { schedule, ok, failed, measuredSeconds } = input;
-  if (schedule === null || schedule.offered === 0) return [];
+const slowdownMin = 3;
+
+/** Describes how the load of an open loop fell short of its schedule, or returns undefined. */
+function shortfallOf({ schedule, ok, failed, measuredSeconds }: VerdictInput): string | undefined {
+  if (schedule === null || schedule.offered === 0) return undefined;
   const { offered, dropped, backlog, offeredPerSecond, achievedPerSecond, limitedShare } = schedule;
-  const reason = (found: string): Reason[] => [workersReason(input, areHeld, found)];
   if (dropped / offered > droppedShareMax)
-    return reason(`${dropped} of ${offered} operations (${percent(dropped / offered)}) never started`);
+    return `${dropped} of ${offered} operations (${percent(dropped / offered)}) never started`;
   // These operations started but were not counted, because the driver returned the outcome `silent` or the
   // keys had run out.
   const uncounted = Math.max(0, offered - dropped - backlog - ok - failed);
   if (achievedPerSecond + uncounted / measuredSeconds < achievedShareMin * offeredPerSecond) {
     const left = backlog > 0 ? `, with ${backlog} operations still waiting at the end` : '';
-    const found = `only ${formatRate(achievedPerSecond)}/s of ${formatRate(offeredPerSecond)}/s offered were achieved${left}`;
-    if (limitedShare > 0) return reason(found);
-    return [
-      { advice: 'Use more --threads or a lower rate', found: `${found}, since the generator was late` },
-    ];
+    return `only ${formatRate(achievedPerSecond)}/s of ${formatRate(offeredPerSecond)}/s offered were achieved${left}`;
   }
-  if (limitedShare > limitedShareMax)
-    return reason(`operations waited for a worker ${percent(limitedShare)} of the time`);
-  return [];
-}
-
-function workersReason(
-  { schedule, workers, serviceTimeMs, errors }: VerdictInput,
-  areHeld: boolean,
-  found: string,
-) {
-  if (areHeld) {
-    const why = `failing operations kept all ${workers} workers busy (${errorText(errors)})`;
-    return { advice: 'Check the store before you add workers', found: `${found}: ${why}` };
-  }
-  const meanMs = serviceTimeMs?.mean ?? 0;
-  const needed = Math.ceil((meanMs / 1000) * schedule!.offeredPerSecond);
-  const why = `all ${workers} workers were busy, and ${needed} are needed at a mean service time of ${meanMs.toFixed(2)} ms`;
-  return { advice: 'Add --workers to see whether the store is the limit', found: `${found}: ${why}` };
+  return limitedShare > limitedShareMax
+    ? `operations waited for a worker ${percent(limitedShare)} of the time`
+    : undefined;
 }

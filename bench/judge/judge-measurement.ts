@@ -1,10 +1,12 @@
 // Verdict rules about the measurement: the machine was disturbed, the run was too short to judge, or
 // performance drifted because of the store or the machine.
+import type { Flaw, FlawEffect } from '../../results/flaws.js';
 import { counted, operationsNeeded, percent } from '../../results/format.js';
 import type { Stretch, Trend } from '../../results/schema.js';
 import { formatCount } from '../../results/text/formats.js';
 import { windowsMin } from '../statistics/index.js';
-import { otherMachine, type Reason, type VerdictInput } from './verdict-input.js';
+import { effect, flaw, latencies, slowedDown } from './flaw.js';
+import { otherMachine, type VerdictInput } from './verdict-input.js';
 
 /** Above this CPU usage, programs compete for cores. */
 const machineBusyShare = 0.95;
@@ -16,62 +18,76 @@ const othersShareMax = 0.1;
 /** The maximum share of CPU time lost to steal time or container throttling. */
 const stolenShareMax = 0.05;
 
-/** Returns reasons why the results would differ on an idle machine. */
-export function disturbedReasons({ machineLoad, agents }: VerdictInput): Reason[] {
-  const busyAgents = agents.filter(({ machineCpuShare }) => (machineCpuShare ?? 0) > machineBusyShare);
-  const reasons = busyAgents.map(({ name, machineCpuShare }) => ({
-    advice: 'Use more agents, or stop other programs there',
-    found: `the machine of agent ${name} was ${percent(machineCpuShare!)} busy`,
-  }));
-  if (machineLoad === undefined || agents.length > 0) return reasons;
+/** Returns the flaws of a machine that did not give the run the CPU time that it asked for. */
+export function disturbedFlaws({ machineLoad, agents }: VerdictInput): Flaw[] {
+  const flaws = agents
+    .filter(({ machineCpuShare }) => (machineCpuShare ?? 0) > machineBusyShare)
+    .map(({ name, machineCpuShare }) =>
+      starved(
+        `the machine of agent ${name} was ${percent(machineCpuShare!)} busy`,
+        'Use more agents, or stop other programs there',
+        0.5,
+      ),
+    );
+  if (machineLoad === undefined || agents.length > 0) return flaws;
   const { cpuShare, othersShare, stolenShare, throttledShare } = machineLoad;
   if (cpuShare > machineBusyShare && (othersShare ?? 0) > othersShareMax)
-    reasons.push({
-      advice: otherMachine,
-      found: `CPU usage was ${percent(cpuShare)}, so throughput is understated`,
-    });
+    flaws.push(
+      starved(`CPU usage was ${percent(cpuShare)}, so throughput is understated`, otherMachine, othersShare!),
+    );
   if ((stolenShare ?? 0) > stolenShareMax)
-    reasons.push({
-      advice: 'Measure later or on a dedicated machine',
-      found: `CPU steal time was ${percent(stolenShare!)}`,
-    });
+    flaws.push(
+      starved(
+        `CPU steal time was ${percent(stolenShare!)}`,
+        'Measure later or on a dedicated machine',
+        stolenShare!,
+      ),
+    );
   if ((throttledShare ?? 0) > stolenShareMax)
-    reasons.push({
-      advice: 'Raise the container’s CPU limit',
-      found: `the container was throttled ${percent(throttledShare!)} of the time`,
-    });
-  return reasons;
+    flaws.push(
+      starved(
+        `the container was throttled ${percent(throttledShare!)} of the time`,
+        'Raise the container’s CPU limit',
+        throttledShare!,
+      ),
+    );
+  return flaws;
 }
 
-/** Returns reasons why the run is too small to be repeatable. */
-export function tooSmallReasons(input: VerdictInput): Reason[] {
+/** `lostShare` is the share of the CPU time that the run could not use. */
+function starved(problem: string, advice: string, lostShare: number): Flaw {
+  const upToFactor = 1 / (1 - Math.min(lostShare, 0.75));
+  return flaw('machine-starved', { problem, advice, effects: slowedDown({ upToFactor }) });
+}
+
+/** Returns the flaws of a run that is too small to be repeatable. */
+export function tooSmallFlaws(input: VerdictInput): Flaw[] {
   const { end, plannedSeconds, measuredSeconds, ok } = input;
-  if (end === 'all-workers-stopped' && plannedSeconds !== null && hasEndedEarly(input))
-    return [
-      {
-        advice: moreKeys,
-        found: `the keys ran out after ${measuredSeconds.toFixed(1)} s of ${plannedSeconds.toFixed(1)} s`,
-      },
-    ];
+  if (end === 'all-workers-stopped' && plannedSeconds !== null && hasEndedEarly(input)) {
+    const problem = `the keys ran out after ${measuredSeconds.toFixed(1)} s of ${plannedSeconds.toFixed(1)} s`;
+    return [flaw('keys-ran-out', { problem, advice: moreKeys, effects: [] })];
+  }
   if (hasIdleWorkers(input))
     return [
-      {
+      flaw('keys-ran-out', {
+        problem: `${formatCount(input.keylessWorkers)} of ${formatCount(input.workers)} workers ran out of keys while the others continued`,
         advice: 'Use more keys or fewer --workers',
-        found: `${formatCount(input.keylessWorkers)} of ${formatCount(input.workers)} workers ran out of keys while the others continued`,
-      },
+        effects: [effect(['throughput', ...latencies], 'too-low')],
+      }),
     ];
   const isUntested = input.isSteadyLoad && input.steadyState.notTested !== null;
   const isFew = ok < operationsNeeded('p99');
   if (!isUntested && !isFew) return [];
   const lacksKeys = end === 'all-workers-stopped' || input.keylessWorkers > 0;
   const advice = lacksKeys ? moreKeys : longerRun(input, isUntested);
-  const { windows } = input.steadyState;
-  return [
+  const problems = [
     ...(isUntested
-      ? [{ advice, found: `${tooFew(windows, 'window')} to see whether the store is steady` }]
+      ? [`${tooFew(input.steadyState.windows, 'window')} to see whether the store is steady`]
       : []),
-    ...(isFew ? [{ advice, found: `${tooFew(ok, 'operation')} for a 99th percentile` }] : []),
+    ...(isFew ? [`${tooFew(ok, 'operation')} for a 99th percentile`] : []),
   ];
+  // Whether there are enough samples for a particular percentile is decided in evidence.ts.
+  return problems.map((problem) => flaw('too-short', { problem, advice, effects: [] }));
 }
 
 function tooFew(count: number, noun: string): string {
@@ -135,7 +151,7 @@ const steadyMachine = 'Measure again when the machine is idle';
  * reported as the cause. If other programs disturbed the machine, the store is not blamed either, because
  * those programs also affect CPU caches and thread wake-ups in ways that rkv cannot measure.
  */
-export function trendReasons({ steadyState, warmUpSeconds }: VerdictInput, isDisturbed: boolean): Reason[] {
+export function trendFlaws({ steadyState, warmUpSeconds }: VerdictInput, isDisturbed: boolean): Flaw[] {
   const { throughput, medianResponseTime, machine, stretch } = steadyState;
   const changes = [
     ...(throughput?.isTrend === true ? [`throughput ${changeOf(throughput)}`] : []),
@@ -143,34 +159,42 @@ export function trendReasons({ steadyState, warmUpSeconds }: VerdictInput, isDis
       ? [`the median response time ${changeOf(medianResponseTime)}`]
       : []),
   ];
-  if (changes.length === 0) return stretch == null ? [] : [stretchReason(stretch, warmUpSeconds)];
+  if (changes.length === 0) return stretch == null ? [] : [stretchFlaw(stretch, warmUpSeconds)];
   const change =
     throughput?.isTrend === true ? throughput.relativeChange : -medianResponseTime!.relativeChange;
   const direction = change > 0 ? 'faster' : 'slower';
   const what = changes.join(' and ');
-  if (explains(machine, change))
-    return [
-      {
-        advice: steadyMachine,
-        found: `this machine became ${percent(Math.abs(machine!.relativeChange))} ${direction} during the run, and ${what} with it`,
-      },
-    ];
-  if (isDisturbed)
-    return [{ advice: steadyMachine, found: `${what} during the run, and this machine may be the cause` }];
-  const steady = machine == null ? '' : `, and this machine ${machinePart(machine, change)}`;
-  return [
-    {
-      advice: warmUpSeconds > 0 ? 'Use a longer --warm-up or a longer run' : 'Use --warm-up or a longer run',
-      found: `the store became ${direction} during the run${steady}: ${what}`,
-    },
+  const effects = [
+    ...(throughput?.isTrend ? [driftEffect('throughput', throughput.relativeChange / 2)] : []),
+    ...(medianResponseTime?.isTrend
+      ? [driftEffect('medianResponseTime', medianResponseTime.relativeChange / 2)]
+      : []),
   ];
+  const trend = (problem: string, advice: string): Flaw[] => [flaw('trend', { problem, advice, effects })];
+  if (explains(machine, change))
+    return trend(
+      `this machine became ${percent(Math.abs(machine!.relativeChange))} ${direction} during the run, and ${what} with it`,
+      steadyMachine,
+    );
+  if (isDisturbed) return trend(`${what} during the run, and this machine may be the cause`, steadyMachine);
+  const steady = machine == null ? '' : `, and this machine ${machinePart(machine, change)}`;
+  return trend(
+    `the store became ${direction} during the run${steady}: ${what}`,
+    warmUpSeconds > 0 ? 'Use a longer --warm-up or a longer run' : 'Use --warm-up or a longer run',
+  );
+}
+
+/** The steady level may be any that the run passed through. `distance` is how far that is from the mean. */
+function driftEffect(of: Stretch['of'], distance: number): FlawEffect {
+  const upToFactor = 1 / (1 - Math.min(Math.abs(distance), 0.75));
+  return effect(of === 'throughput' ? ['throughput'] : latencies, 'unknown', { upToFactor });
 }
 
 /**
  * Advises a warm-up if the unusual period is at the start of the run. For a later period, it advises the user
  * to investigate.
  */
-function stretchReason(stretch: Stretch, warmUpSeconds: number): Reason {
+function stretchFlaw(stretch: Stretch, warmUpSeconds: number): Flaw {
   const { of, fromSeconds, toSeconds, relativeChange, relativeEffect, machineChange } = stretch;
   const isFirst = fromSeconds === 0;
   const when =
@@ -179,20 +203,20 @@ function stretchReason(stretch: Stretch, warmUpSeconds: number): Reason {
       : `from ${seconds(warmUpSeconds + fromSeconds)} to ${seconds(warmUpSeconds + toSeconds)}`;
   const what = of === 'throughput' ? 'throughput' : 'the median response time';
   const size = `${percent(Math.abs(relativeChange))} ${relativeChange > 0 ? 'higher' : 'lower'}`;
-  const effect = `${percent(Math.abs(relativeEffect))} too ${relativeEffect > 0 ? 'high' : 'low'}`;
-  const found = `${when} ${what} was ${size} than in the rest of the run, which makes the result ${effect}`;
+  const shift = `${percent(Math.abs(relativeEffect))} too ${relativeEffect > 0 ? 'high' : 'low'}`;
+  const problem = `${when} ${what} was ${size} than in the rest of the run, which makes the result ${shift}`;
+  const effects = [driftEffect(of, relativeEffect)];
   // A faster machine has higher throughput and lower response times.
   const sign = of === 'throughput' ? 1 : -1;
   if (machineChange !== null && (sign * machineChange) / relativeChange >= 0.5)
-    return {
+    return flaw('step', {
+      problem: `${problem}, and this machine changed with it`,
       advice: steadyMachine,
-      found: `${found}, and this machine changed with it`,
-    };
+      effects,
+    });
   const enoughSeconds = 5 * Math.ceil((warmUpSeconds + 1.5 * toSeconds) / 5);
-  return {
-    advice: isFirst ? `Use --warm-up ${enoughSeconds}s` : 'Investigate that period or measure again',
-    found,
-  };
+  const advice = isFirst ? `Use --warm-up ${enoughSeconds}s` : 'Investigate that period or measure again';
+  return flaw('step', { problem, advice, effects });
 }
 
 function seconds(value: number): string {

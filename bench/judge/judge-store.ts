@@ -1,8 +1,10 @@
 // Verdict rules about the store: it failed, was unavailable for a while, violated a guarantee, or lacked the
 // keys that were read.
+import type { Flaw } from '../../results/flaws.js';
 import { formatCount } from '../../results/text/formats.js';
 import { describeViolations } from '../verify/index.js';
-import { errorText, type Reason, type VerdictInput } from './verdict-input.js';
+import { effect, everything, flaw, latencies, performance } from './flaw.js';
+import { errorText, type VerdictInput } from './verdict-input.js';
 
 /**
  * The maximum share of the run that may pass without a success, and the maximum duration of such a period at
@@ -11,46 +13,49 @@ import { errorText, type Reason, type VerdictInput } from './verdict-input.js';
 const silentShareMax = 0.1;
 const silentEndMsMax = 5000;
 /** Above this share of misses, an operation only measures the cost of a miss. */
-const missingShareMax = 0.99;
+export const missingShareMax = 0.99;
 
 const checkStore = 'Check the store';
 const listOperations =
   'If the driver lacks get_own_puts, give it a list of its operations, or use --operations get=1,put=2';
 
-/** Returns reasons why the results are meaningless. */
-export function invalidReasons(input: VerdictInput): Reason[] {
-  const { ok, failed, errors } = input;
-  const reasons = endReasons(input);
-  if (ok + failed === 0) reasons.push(...emptyReasons(input));
-  else if (ok === 0) {
-    const why = errors.length === 0 ? '' : ` (${errorText(errors)})`;
-    reasons.push({ advice: checkStore, found: `no operation succeeded${why}` });
-  } else if (failed > ok)
-    reasons.push({
-      advice: checkStore,
-      found: `more operations failed (${failed}) than succeeded (${ok}): ${errorText(errors)}`,
-    });
-  return [...reasons, ...brokenReasons(input)];
+/** Returns the flaws that make the results meaningless. */
+export function invalidFlaws(input: VerdictInput): Flaw[] {
+  const ends = input.agents.some(({ lost }) => lost !== null) ? lostAgentFlaws(input) : endFlaws(input);
+  const isEmpty = input.ok + input.failed === 0;
+  return [...ends, ...(isEmpty ? emptyFlaws(input) : failureFlaws(input)), ...brokenFlaws(input)];
+}
+
+export function failureFlaws({ ok, failed, errors }: Pick<VerdictInput, 'ok' | 'failed' | 'errors'>): Flaw[] {
+  if (failed <= ok) return [];
+  const why = errors.length === 0 ? '' : ` (${errorText(errors)})`;
+  const problem =
+    ok === 0
+      ? `no operation succeeded${why}`
+      : `more operations failed (${failed}) than succeeded (${ok}): ${errorText(errors)}`;
+  // While some operations succeed, the flaw `errors` says which metrics the failures distort.
+  const effects = ok === 0 ? [effect([...performance, 'store-size', 'failover'], 'unknown')] : [];
+  return [flaw('mostly-failed', { problem, advice: checkStore, effects })];
 }
 
 /**
  * Explains a measured phase with no operations. The store cannot be the cause, because a timeout counts as a
  * failure.
  */
-function emptyReasons({ end, unmeasured }: VerdictInput): Reason[] {
-  // `endReasons` already reports an early end.
+function emptyFlaws({ end, unmeasured }: VerdictInput): Flaw[] {
+  // `endFlaws` already reports an early end.
   if (end !== 'completed' && end !== 'all-workers-stopped') return [];
-  if (unmeasured === 0)
-    return [
-      {
-        advice: 'Use a longer run or a higher rate, or check the driver',
-        found: 'no operation succeeded or failed',
-      },
-    ];
+  if (unmeasured === 0) return [noOperations];
   const more = end === 'completed' ? 'a higher --max-operations or rate' : 'more keys';
-  const found = `all ${formatCount(unmeasured)} operations of the run were outside of its measured phase`;
-  return [{ advice: `Use a shorter --warm-up, or ${more}`, found }];
+  const problem = `all ${formatCount(unmeasured)} operations of the run were outside of its measured phase`;
+  return [{ ...noOperations, problem, advice: `Use a shorter --warm-up, or ${more}` }];
 }
+
+export const noOperations = flaw('no-operations', {
+  problem: 'no operation succeeded or failed',
+  advice: 'Use a longer run or a higher rate, or check the driver',
+  effects: [effect(everything, 'unknown')],
+});
 
 const whatToDoAfter: Readonly<Record<string, string>> = {
   interrupted: 'Let the run finish',
@@ -59,46 +64,63 @@ const whatToDoAfter: Readonly<Record<string, string>> = {
   crashed: 'Check the driver and the store’s replies',
 };
 
-function endReasons({ end, plannedSeconds, measuredSeconds }: VerdictInput): Reason[] {
+export function endFlaws({
+  end,
+  plannedSeconds,
+  measuredSeconds,
+}: Pick<VerdictInput, 'end' | 'plannedSeconds' | 'measuredSeconds'>): Flaw[] {
   if (end === 'completed' || end === 'all-workers-stopped') return [];
   const planned = plannedSeconds === null ? '' : ` of ${plannedSeconds.toFixed(1)} s`;
-  const found = `the run ended early (${end}) after ${measuredSeconds.toFixed(1)} s${planned}`;
-  return [{ advice: whatToDoAfter[end] ?? 'Measure again', found }];
+  const problem = `the run ended early (${end}) after ${measuredSeconds.toFixed(1)} s${planned}`;
+  return [endedEarly(problem, whatToDoAfter[end] ?? 'Measure again')];
+}
+
+function lostAgentFlaws({ agents }: VerdictInput): Flaw[] {
+  return agents.flatMap(({ name, lost }) =>
+    lost === null
+      ? []
+      : endedEarly(
+          `agent ${name} was lost after ${(lost.afterMs / 1000).toFixed(1)} s: ${lost.reason}`,
+          'Check the agent and its network',
+        ),
+  );
+}
+
+export function endedEarly(problem: string, advice: string): Flaw {
+  return flaw('ended-early', { problem, advice, effects: [effect(everything, 'unknown')] });
 }
 
 /**
  * Reports violated guarantees. The latencies of a store that loses or corrupts data do not show how fast it
  * would be if it worked correctly.
  */
-function brokenReasons({ verification }: VerdictInput): Reason[] {
+function brokenFlaws({ verification }: VerdictInput): Flaw[] {
   if (verification === undefined) return [];
   const { broken, reads, unseenReads, expected } = verification;
   if (broken.length > 0) {
-    const found = describeViolations(broken, verification);
-    return [
-      {
-        advice: 'See violations.csv',
-        found: `the store broke a guarantee (${broken.join(', ')}): ${found}`,
-      },
-    ];
+    const problem = `the store broke a guarantee (${broken.join(', ')}): ${describeViolations(broken, verification)}`;
+    const effects = [effect(performance, 'unknown')];
+    return [flaw('guarantee-violated', { problem, advice: 'See violations.csv', effects })];
   }
   const isBlind = unseenReads > reads && expected.some((one) => one !== 'nothing');
-  const found = `${unseenReads} reads were not verified, since the driver does not report the values that it reads`;
-  return isBlind ? [{ advice: 'Return the values from the driver’s reads', found }] : [];
+  const problem = `${unseenReads} reads were not verified, since the driver does not report the values that it reads`;
+  const advice = 'Return the values from the driver’s reads';
+  return isBlind ? [flaw('reads-unverified', { problem, advice, effects: [] })] : [];
 }
 
-/** Returns reasons why the results do not describe a store that was available throughout. */
-export function lostReasons(input: VerdictInput): Reason[] {
+/** Returns the flaws of a store that was not available throughout. */
+export function lostFlaws(input: VerdictInput): Flaw[] {
   const { serversLost } = input;
-  const lost = { advice: checkStore, found: `servers lost during the run: ${serversLost.join(', ')}` };
-  return [...(serversLost.length === 0 ? [] : [lost]), ...silenceReasons(input)];
+  const problem = `servers lost during the run: ${serversLost.join(', ')}`;
+  const lost = flaw('outage', { problem, advice: checkStore, effects: [effect(performance, 'unknown')] });
+  return [...(serversLost.length === 0 ? [] : [lost]), ...silenceFlaws(input)];
 }
 
 /**
  * If the store was down or stalled for part of the run, the averages understate its performance during the
  * rest of the run.
  */
-function silenceReasons({ silences, plannedSeconds, measuredSeconds }: VerdictInput): Reason[] {
+function silenceFlaws({ silences, plannedSeconds, measuredSeconds, schedule }: VerdictInput): Flaw[] {
   const last = silences.at(-1);
   if (last === undefined) return [];
   const seconds = Math.min(measuredSeconds, plannedSeconds ?? Number.POSITIVE_INFINITY);
@@ -107,24 +129,33 @@ function silenceReasons({ silences, plannedSeconds, measuredSeconds }: VerdictIn
   if (silentMs / 1000 <= silentShareMax * seconds && endMs < silentEndMsMax) return [];
   const span = `${(silentMs / 1000).toFixed(1)} of ${seconds.toFixed(1)} s`;
   const from = (silences[0]!.fromMs / 1000).toFixed(1);
-  const found =
+  const problem =
     last.isLast && silences.length === 1
       ? `no operation succeeded after ${from} s (${span})`
       : `no operation succeeded for ${span}, first at ${from} s`;
-  return [{ advice: checkStore, found }];
+  const effects = [
+    effect(['throughput'], 'too-low'),
+    // A closed loop sends nothing while it waits, so its percentiles hide a stall (coordinated omission).
+    effect(latencies, schedule === null ? 'unknown' : 'too-high', { upToMs: silentMs }),
+  ];
+  return [flaw('outage', { problem, advice: checkStore, effects })];
 }
 
 /**
  * Misses and hits have different latencies, so an operation that nearly always misses is not representative.
  */
-export function missReasons({ operations, load }: VerdictInput): Reason[] {
+export function missFlaws({ operations, load }: Pick<VerdictInput, 'operations' | 'load'>): Flaw[] {
   const missed = Object.entries(operations).filter(
     ([, { ok, missing }]) => ok > 0 && missing > missingShareMax * ok,
   );
-  return missed.map(([name, { ok, missing }]) => ({
-    advice: missAdvice(name, load),
-    found: `${missing === ok ? 'all' : 'nearly all'} ${formatCount(ok)} reads of ${name} found nothing`,
-  }));
+  return missed.map(([name, { ok, missing }]) =>
+    flaw('reads-missed', {
+      problem: `${missing === ok ? 'all' : 'nearly all'} ${formatCount(ok)} reads of ${name} found nothing`,
+      advice: missAdvice(name, load),
+      operation: name,
+      effects: [effect(performance, 'unknown')],
+    }),
+  );
 }
 
 /** Returns advice for an operation whose reads miss, without a final period. */
@@ -138,7 +169,7 @@ export function missAdvice(name: string, load: VerdictInput['load']): string {
 }
 
 /** If an operation never succeeds, the results describe a different load than the planned one. */
-export function failingReasons({ operations, errors }: VerdictInput): Reason[] {
+export function failingFlaws({ operations, errors }: Pick<VerdictInput, 'operations' | 'errors'>): Flaw[] {
   return Object.entries(operations).flatMap(([name, { ok }]) => {
     const own = errors.filter(({ operation }) => operation === name);
     if (ok > 0 || own.length === 0) return [];
@@ -147,11 +178,10 @@ export function failingReasons({ operations, errors }: VerdictInput): Reason[] {
       name === 'get_own_puts' &&
       (operations.get?.ok ?? 0) > 0 &&
       own.every(({ code }) => code !== 'own_put_missing');
-    return [
-      {
-        advice: mayBeUnknown ? listOperations : 'Check the errors',
-        found: `no ${name} succeeded (${errorText(own)})`,
-      },
-    ];
+    return flaw('operation-failed', {
+      problem: `no ${name} succeeded (${errorText(own)})`,
+      advice: mayBeUnknown ? listOperations : 'Check the errors',
+      effects: [effect(performance, 'unknown')],
+    });
   });
 }

@@ -1,5 +1,6 @@
 // Thresholds over operations that got no response. The oracle is the nearest-rank percentile of all requested operations.
 import { expect, test } from 'vitest';
+import { sampleResults } from '../../charts/testing/samples.js';
 import type { Results } from '../../results/schema.js';
 import { unansweredNotes } from '../../results/unanswered.js';
 import type { WindowReport } from '../load/load-plan.js';
@@ -35,7 +36,7 @@ function resultsOf({ timeouts = 0, errors = [0, 0], dropped = 0, unstarted = 0 }
   const totals = new RunTotals(['get'], false);
   totals.add({ measured: { operations: [window], errors: [], lags: null } } as unknown as WindowReport);
   const statistics = totals.statistics({ measuredSeconds: 1, timeoutMs: 2000, unstarted });
-  return { run: { end: 'completed' }, ...statistics } as Results;
+  return { ...sampleResults(), ...statistics };
 }
 
 const check = (load: Load, ...texts: string[]) =>

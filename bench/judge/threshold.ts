@@ -3,18 +3,22 @@
 
 import { parseDurationMs, readNumber, readRate } from '../../platform/numbers.js';
 import type { CheckOutcome } from '../../results/checks.js';
-import { counted, percent } from '../../results/format.js';
+import type { Flaw } from '../../results/flaws.js';
+import { counted } from '../../results/format.js';
+import type { MetricUnit } from '../../results/metrics.js';
 import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
 import { isLowerBound, unansweredCount } from '../../results/unanswered.js';
-import { type LatencyQuantile, latencyQuantiles } from '../statistics/latency-histogram.js';
 import {
   formatMetric,
+  isHigherBetter,
   type Metric,
   metricValue,
   parseMetric,
   tooFewOperations,
   unitOf,
 } from '../statistics/metric.js';
+import { blockingFlaws } from './evidence.js';
+import { type Limits, limits } from './limits.js';
 
 /** A bound on a metric. */
 export interface Threshold {
@@ -47,7 +51,7 @@ const bounds = {
   },
   bytes: { units: 'B, kB, KiB', read: readNumber },
   'bytes/s': { units: 'B/s, kB/s, MB/s, MiB/s, GB/s', read: readRate },
-} satisfies Record<string, { units: string; read(text: string): number | string | undefined }>;
+} satisfies Record<MetricUnit, { units: string; read(text: string): number | string | undefined }>;
 
 /** Parses a threshold, or returns an error message. */
 export function parseThreshold(text: string): Threshold | string {
@@ -67,12 +71,6 @@ export function parseThreshold(text: string): Threshold | string {
   return { text: text.trim(), metric, comparison: comparison as Comparison, bound };
 }
 
-/**
- * If a larger share of operations fails, the latencies of the successful operations do not describe the
- * requested load.
- */
-const errorShareMax = 0.01;
-
 /** Adds the outcome of each threshold to the results. */
 export function withThresholds(results: Results, thresholds: readonly Threshold[]): Results {
   return { ...results, thresholds: thresholds.map((one) => checkThreshold(results, one, thresholds)) };
@@ -83,6 +81,7 @@ export function checkThreshold(
   results: Results,
   threshold: Threshold,
   others: readonly Threshold[] = [],
+  given: Limits = limits.threshold,
 ): ThresholdOutcome {
   const { metric, text } = threshold;
   const value = metricValue(results, metric);
@@ -104,12 +103,39 @@ export function checkThreshold(
       ok + failed === 0 ? 'no operation ran' : `the run did not measure ${metric.name}`,
     );
   const measured = describeValue(results, statistics, metric, value);
-  if (!isWithin(value, threshold)) return result('failed', measured);
-  const doubt =
-    doubtAboutRun(results, statistics, metric) ?? doubtAboutLatency(statistics, threshold, others);
-  return doubt === undefined
-    ? result('passed', measured)
-    : result('inconclusive', `${measured}, but ${doubt}`);
+  const [flaw] = thresholdBlockers(results, threshold, given).filter(
+    (one) => !areErrorsAccepted(one, threshold, others),
+  );
+  if (flaw === undefined) return result(isWithin(value, threshold) ? 'passed' : 'failed', measured);
+  return result('inconclusive', `${measured}, but ${flaw.problem}. ${flaw.advice}`);
+}
+
+/** Returns the flaws that could have put the metric on the side of the bound where it was measured. */
+export function thresholdBlockers(results: Results, threshold: Threshold, given: Limits): Flaw[] {
+  const { metric, comparison, bound } = threshold;
+  const value = metricValue(results, metric);
+  if (typeof value !== 'number') return [];
+  const isMet = isWithin(value, threshold);
+  const isAbove = comparison.startsWith('>') === isMet;
+  const isGood = isAbove === isHigherBetter(metric);
+  // A threshold such as `errors > 1%` asks for a bad value, and its pass needs as much evidence as any other.
+  const claim = { metric, is: isGood ? 'good' : 'bad', bound, isReference: isMet } as const;
+  return blockingFlaws(results, claim, given);
+}
+
+function areErrorsAccepted(
+  { code, operation }: Flaw,
+  { metric }: Threshold,
+  others: readonly Threshold[],
+): boolean {
+  return (
+    code === 'errors' &&
+    others.some(
+      (one) =>
+        one.metric.statistic === 'errors' &&
+        [null, metric.operation, operation].includes(one.metric.operation),
+    )
+  );
 }
 
 function describeValue(
@@ -123,41 +149,6 @@ function describeValue(
     return `at least ${text} (${counted(unansweredCount(statistics, metric.time), 'operation')} got no response)`;
   const few = tooFewOperations(results, metric);
   return few === undefined ? text : `${text} of ${counted(few, 'operation')}`;
-}
-
-function doubtAboutRun(
-  { run }: Results,
-  statistics: OperationStatistics,
-  metric: Metric,
-): string | undefined {
-  const { ok, missing, failed } = statistics;
-  if (run.end !== 'completed' && run.end !== 'all-workers-stopped') return `the run ended early (${run.end})`;
-  if (ok + failed === 0) return 'no operation ran';
-  if (metric.statistic === 'errors') return undefined;
-  if (ok === 0) return 'no operation succeeded';
-  return missing === ok
-    ? 'every read missed; use --preload, or --outcome missing=ok if that is intended'
-    : undefined;
-}
-
-function doubtAboutLatency(
-  statistics: OperationStatistics,
-  { metric, comparison }: Threshold,
-  others: readonly Threshold[],
-): string | undefined {
-  if (unitOf(metric.statistic) !== 'ms') return undefined;
-  if (isLowerBound(statistics, metric) && comparison.startsWith('<'))
-    return 'their true latency is unknown; use a --timeout above the bound';
-  const { ok, failed, failedTimeMs } = statistics;
-  const errorShare = (failed - (failedTimeMs?.timeout?.count ?? 0)) / (ok + failed);
-  const areErrorsBounded = others.some(
-    (one) => one.metric.statistic === 'errors' && [null, metric.operation].includes(one.metric.operation),
-  );
-  if (errorShare > errorShareMax && !areErrorsBounded)
-    return `${percent(errorShare)} of operations failed; add a threshold on errors if that is acceptable`;
-  // With fewer operations than this, the percentile would lie beyond the slowest measured operation.
-  const needed = Math.round(1 / (1 - (latencyQuantiles[metric.statistic as LatencyQuantile] ?? 0)));
-  return ok < needed ? `${metric.statistic} needs at least ${counted(needed, 'operation')}` : undefined;
 }
 
 function isWithin(value: number, { comparison, bound }: Threshold): boolean {

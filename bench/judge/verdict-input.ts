@@ -1,4 +1,5 @@
 // The input of a verdict, and helpers that format the verdict's reasons as text.
+import type { Flaw } from '../../results/flaws.js';
 import type {
   AgentReport,
   ErrorCount,
@@ -66,16 +67,10 @@ export interface VerdictInput {
   verification: Verification | undefined;
 }
 
-export interface Reason {
-  /** What the user can do about the problem in `found`. */
-  advice: string;
-  found: string;
-}
-
 /** Groups the findings by advice. Each reason says what is wrong, then what to do. */
-export function sentences(reasons: readonly Reason[]): string[] {
+export function sentences(flaws: readonly Flaw[]): string[] {
   const found = new Map<string, string[]>();
-  for (const { advice, found: one } of reasons) found.set(advice, [...(found.get(advice) ?? []), one]);
+  for (const { advice, problem } of flaws) found.set(advice, [...(found.get(advice) ?? []), problem]);
   return [...found].map(([advice, findings]) => {
     const text = [...new Set(findings)].join(', and ');
     return `${text.charAt(0).toUpperCase()}${text.slice(1)}. ${advice}`;

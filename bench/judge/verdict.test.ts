@@ -1,78 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { AgentReport, LatencyStatistics, Trend, Verification } from '../../results/schema.js';
-import type { Silence } from '../statistics/index.js';
+import type { AgentReport, Trend } from '../../results/schema.js';
+import { good, latencies, schedule, silence, verification } from './testing/verdict-inputs.js';
 import { runningVerdictOf, type VerdictInput, verdictOf } from './verdict.js';
 
-function latencies(p99: number, mean = 1): LatencyStatistics {
-  return { count: 1000, min: 0.1, mean, p50: 1, p95: 2, p99, p999: p99, p9999: p99, max: p99 };
-}
-
-/** `from` and `to` are in seconds. */
-function silence(from: number, to: number, isLast = false): Silence {
-  return { fromMs: from * 1000, toMs: to * 1000, offered: 0, isLast };
-}
-
-const good: VerdictInput = {
-  ok: 1000,
-  failed: 0,
-  unmeasured: 0,
-  operations: { get: { ok: 1000, missing: 10 } },
-  errors: [],
-  end: 'completed',
-  plannedSeconds: 10,
-  measuredSeconds: 10,
-  warmUpSeconds: 0,
-  busyShare: 0.5,
-  serversLost: [],
-  workers: 10,
-  keylessWorkers: 0,
-  responseTimeMs: latencies(5),
-  serviceTimeMs: latencies(5),
-  scheduleLagMs: null,
-  schedule: null,
-  loopDelayP99Ms: 1,
-  machineCpuShare: 0.5,
-  machineLoad: {
-    cpuShare: 0.99,
-    othersShare: 0.05,
-    stolenShare: 0.01,
-    waitingShare: 0.6,
-    throttledShare: null,
-    speedChange: 0.01,
-  },
-  reportIntervalMs: 1000,
-  agents: [],
-  isSteadyLoad: true,
-  steadyState: { test: 'a test', windows: 20, throughput: null, medianResponseTime: null, notTested: null },
-  silences: [],
-  verification: undefined,
-};
-const schedule = {
-  offered: 1000,
-  dropped: 0,
-  backlog: 0,
-  offeredPerSecond: 100,
-  achievedPerSecond: 100,
-  limitedShare: 0,
-};
-const verification: Verification = {
-  keys: 10,
-  reads: 100,
-  writes: 100,
-  unseenReads: 0,
-  sampledOneIn: 1,
-  undecidedKeys: 0,
-  audit: { keys: 10, unread: 0, skipped: null },
-  violations: { 'lost-write': 0 },
-  expected: ['no-lost-writes'],
-  broken: [],
-  staleness: { staleReads: 0, share: 0, ageMs: null, versionsBehind: null },
-};
 const trend = { pValue: 0.0001, relativeChange: -0.3, isTrend: true };
 
 describe('the verdict', () => {
   test('is VALID, with no reasons, for a clean run', () => {
-    expect(verdictOf(good)).toEqual({ kind: 'VALID', reasons: [] });
+    expect(verdictOf(good)).toEqual({ kind: 'VALID', reasons: [], flaws: [] });
     expect(verdictOf({ ...good, schedule, scheduleLagMs: latencies(0.9), verification }).kind).toBe('VALID');
   });
 
@@ -183,9 +118,15 @@ describe('the verdict', () => {
     ],
     [
       'all workers were busy most of the time',
-      { schedule: { ...schedule, limitedShare: 0.51 } },
+      { schedule: { ...schedule, limitedShare: 0.51 }, serviceTimeMs: { ...latencies(120, 100), min: 90 } },
       'GENERATOR-BOUND',
-      /waited for a worker 51% of the time/i,
+      /waited for a worker 51% of the time.* 10 are needed/i,
+    ],
+    [
+      'all workers were busy because the store slowed down under the load',
+      { schedule: { ...schedule, limitedShare: 0.51 }, serviceTimeMs: latencies(120, 100) },
+      'UNSTABLE',
+      /service time rose from 0.10 ms at best to 100.00 ms on average. Use a lower rate/,
     ],
     [
       'throughput fell',
@@ -318,7 +259,7 @@ describe('the verdict', () => {
     const faster = { pValue: 0.0001, relativeChange: 0.44, isTrend: true };
     const reasonWith = (machine: Trend | null) =>
       verdictOf({ ...good, steadyState: { ...good.steadyState, throughput: faster, machine } });
-    expect(reasonWith({ ...faster, relativeChange: 0.4 })).toEqual({
+    expect(reasonWith({ ...faster, relativeChange: 0.4 })).toMatchObject({
       kind: 'UNSTABLE',
       reasons: [
         'This machine became 40% faster during the run, and throughput rose by 44% with it. Measure again when the machine is idle',
@@ -392,14 +333,14 @@ describe('the verdict', () => {
   test('says when the machine, and not the generator, was late', () => {
     const late = { ...good, schedule, scheduleLagMs: latencies(3) };
     expect(verdictOf({ ...late, wakeLateMs: 0.2 }).reasons[0]).toMatch(/\. Use more --threads/);
-    expect(verdictOf({ ...late, wakeLateMs: 2 })).toEqual({
+    expect(verdictOf({ ...late, wakeLateMs: 2 })).toMatchObject({
       kind: 'GENERATOR-BOUND',
       reasons: [expect.stringMatching(/^.* late by 2\.00 ms\. Generate the load from a less busy machine$/)],
     });
   });
 
   test('is withheld during a run until the run is long enough to assess', () => {
-    expect(runningVerdictOf(good)).toEqual({ kind: 'VALID', reasons: [] });
+    expect(runningVerdictOf(good)).toEqual({ kind: 'VALID', reasons: [], flaws: [] });
     const early = { ...good, steadyState: { ...good.steadyState, windows: 3, notTested: 'too few' } };
     expect(verdictOf(early).kind).toBe('UNSTABLE');
     expect(runningVerdictOf(early)).toBeNull();
@@ -420,7 +361,13 @@ describe('the verdict', () => {
       expect.stringMatching(/: failing operations kept all 10 workers busy \(90 timeout, 5 not_connected\)/),
     ]);
     // A few failures do not explain workers that are always busy with successful operations.
-    const slow = { ...good, schedule: late, failed: 5, errors, serviceTimeMs: latencies(90, 50) };
+    const slow = {
+      ...good,
+      schedule: late,
+      failed: 5,
+      errors,
+      serviceTimeMs: { ...latencies(90, 50), min: 40 },
+    };
     expect(verdictOf(slow)).toMatchObject({ kind: 'GENERATOR-BOUND' });
     expect(verdictOf(slow).reasons[0]).toMatch(/all 10 workers were busy.*Add --workers/);
   });
@@ -504,7 +451,9 @@ describe('the verdict', () => {
     test('is INVALID when one of them was lost', () => {
       const { kind, reasons } = withSecond({ lost: { reason: 'nothing was heard of it', afterMs: 4100 } });
       expect(kind).toBe('INVALID');
-      expect(reasons).toEqual(['agent two was lost after 4.1 s: nothing was heard of it']);
+      expect(reasons).toEqual([
+        'Agent two was lost after 4.1 s: nothing was heard of it. Check the agent and its network',
+      ]);
     });
   });
 });

@@ -18,6 +18,7 @@ export {
   parseMetric,
   tooFewOperations,
   unitOf,
+  wholeRunMetric,
 } from './metric.js';
 export {
   differenceInterval,

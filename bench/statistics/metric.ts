@@ -1,7 +1,16 @@
 // Named metrics of a run, such as `rate`, `p99`, `get.p99` and `put.service.mean`. Thresholds, comparisons
-// and searches all use them. To add one, extend `countedStatistics`, or `latencyQuantiles` for a percentile.
+// and searches all use them. results/metrics.ts has the table of statistics; this file parses names and reads values.
 
+import type { MetricGroup } from '../../results/flaws.js';
 import { formatRate, isSupported } from '../../results/format.js';
+import {
+  isLatency,
+  type LatencyName,
+  type MetricUnit,
+  type StatisticName,
+  statisticNames,
+  statistics as table,
+} from '../../results/metrics.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
 import { isLowerBound } from '../../results/unanswered.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
@@ -16,63 +25,29 @@ export interface Metric {
   readonly statistic: StatisticName;
 }
 
-export type StatisticName = keyof typeof countedStatistics | 'min' | 'mean' | LatencyQuantile | 'max';
-type MetricUnit = 'ops/s' | 'share' | 'ms' | 'us/op' | 'bytes' | 'bytes/s';
+/** `operation` is null for the whole run. Returns undefined if the run did not measure the statistic. */
+type Reader = (own: OperationStatistics, results: Results, operation: string | null) => number | undefined;
 
-interface CountedStatistic {
-  readonly unit: Exclude<MetricUnit, 'ms'>;
-  readonly isHigherBetter: boolean;
-  /**
-   * True if the store reports the statistic. The store does not break it down by operation, so it exists only
-   * for the whole run.
-   */
-  readonly isOfStore?: true;
-  /** `operation` is null for the whole run. Returns undefined if the run did not measure the statistic. */
-  valueOf(statistics: OperationStatistics, results: Results, operation: string | null): number | undefined;
-}
-
-/** The statistics that come from counts; all others are latencies. */
-const countedStatistics = {
-  rate: { unit: 'ops/s', isHigherBetter: true, valueOf: ({ opsPerSecond }) => opsPerSecond },
-  errors: { unit: 'share', isHigherBetter: false, valueOf: ({ ok, failed }) => ratioOf(failed, ok + failed) },
-  hit_ratio: { unit: 'share', isHigherBetter: true, valueOf: (_, results, name) => hitRatio(results, name) },
-  bytes_per_second: {
-    unit: 'bytes/s',
-    isHigherBetter: true,
-    isOfStore: true,
-    valueOf: (_, { store, run }) => {
-      const { receivedBytes = 0, sentBytes = 0 } = store?.totals ?? {};
-      // Some compatible servers report byte counters that never increase.
-      return receivedBytes > 0 && sentBytes > 0
-        ? ratioOf(receivedBytes + sentBytes, run.measuredSeconds)
-        : undefined;
-    },
+/** How each statistic other than a latency is read from a run. */
+const readers: Readonly<Record<Exclude<StatisticName, LatencyName>, Reader>> = {
+  rate: ({ opsPerSecond }) => opsPerSecond,
+  errors: ({ ok, failed }) => ratioOf(failed, ok + failed),
+  hit_ratio: (_, results, name) => hitRatio(results, name),
+  bytes_per_second: (_, { store, run }) => {
+    const { receivedBytes = 0, sentBytes = 0 } = store?.totals ?? {};
+    // Some compatible servers report byte counters that never increase.
+    return receivedBytes > 0 && sentBytes > 0
+      ? ratioOf(receivedBytes + sentBytes, run.measuredSeconds)
+      : undefined;
   },
-  store_cpu_us_per_op: {
-    unit: 'us/op',
-    isHigherBetter: false,
-    isOfStore: true,
-    // Failed operations do not count, so that rejecting requests never makes a store look cheaper.
-    valueOf: ({ ok }, { store }) => (store?.totals?.cpuUs ? ratioOf(store.totals.cpuUs, ok) : undefined),
+  // Failed operations do not count, so that rejecting requests never makes a store look cheaper.
+  store_cpu_us_per_op: ({ ok }, { store }) =>
+    store?.totals?.cpuUs ? ratioOf(store.totals.cpuUs, ok) : undefined,
+  store_bytes_per_key: (_, { store }) => {
+    const { dataBytes = 0, freshDataBytes = Number.POSITIVE_INFINITY, keys = 0 } = store?.totals ?? {};
+    return dataBytes > freshDataBytes ? ratioOf(dataBytes - freshDataBytes, keys) : undefined;
   },
-  store_bytes_per_key: {
-    unit: 'bytes',
-    isHigherBetter: false,
-    isOfStore: true,
-    valueOf: (_, { store }) => {
-      const { dataBytes = 0, freshDataBytes = Number.POSITIVE_INFINITY, keys = 0 } = store?.totals ?? {};
-      return dataBytes > freshDataBytes ? ratioOf(dataBytes - freshDataBytes, keys) : undefined;
-    },
-  },
-} satisfies Record<string, CountedStatistic>;
-
-const statisticNames: readonly string[] = [
-  ...Object.keys(countedStatistics),
-  'min',
-  'mean',
-  ...Object.keys(latencyQuantiles),
-  'max',
-];
+};
 
 /** `[operation.][response.|service.]statistic`; p999 may also be written p99.9. */
 const metricPattern = new RegExp(
@@ -89,10 +64,10 @@ export function parseMetric(text: string): Metric | string {
   const operation = match[1] ?? null;
   const time = match[2] === 'service' ? 'service' : 'response';
   const statistic = match[3]!.replace('.', '') as StatisticName;
-  if (match[2] !== undefined && unitOf(statistic) !== 'ms')
+  if (match[2] !== undefined && !isLatency(statistic))
     return `"${text}": ${statistic} has no ${match[2]} time; write ${operation === null ? '' : `${operation}.`}${statistic}`;
-  if (operation !== null && isCounted(statistic) && 'isOfStore' in countedStatistics[statistic])
-    return `"${text}": the store reports ${statistic} only for all operations together; write ${statistic}`;
+  if (operation !== null && table[statistic].isOfRun)
+    return `"${text}": ${statistic} is measured only for all operations together; write ${statistic}`;
   const parts = [operation, time === 'service' ? 'service' : null, statistic];
   return { name: parts.filter((part) => part !== null).join('.'), operation, time, statistic };
 }
@@ -106,7 +81,7 @@ export function metricValue(results: Results, metric: Metric): number | undefine
   const statistics = operation === null ? results.total : results.operations[operation];
   if (statistics === undefined)
     return `the run has no operation "${operation}"; it has ${Object.keys(results.operations).join(', ')}`;
-  if (isCounted(statistic)) return countedStatistics[statistic].valueOf(statistics, results, operation);
+  if (!isLatency(statistic)) return readers[statistic](statistics, results, operation);
   const value = latenciesOf(statistics, time)?.[statistic];
   if (!isLowerBound(statistics, metric)) return value;
   // Results from version 0.1 lack the latencies that include failed operations, but they do record how long
@@ -122,23 +97,33 @@ function latenciesOf(statistics: OperationStatistics, time: Metric['time']): Lat
     : (statistics.inclusiveTimeMs ?? statistics.responseTimeMs);
 }
 
-/** Returns the sample count if it is too small to support the percentile, and otherwise undefined. */
-export function tooFewOperations(
-  results: Results,
-  { operation, time, statistic }: Metric,
-): number | undefined {
-  if (!(statistic in latencyQuantiles)) return undefined;
+/** Returns the number of latencies behind a metric. */
+export function sampleCount(results: Results, { operation, time }: Metric): number {
   const statistics = operation === null ? results.total : results.operations[operation];
-  const count = (statistics && latenciesOf(statistics, time)?.count) ?? 0;
-  return isSupported(statistic as LatencyQuantile, count) ? undefined : count;
+  return (statistics && latenciesOf(statistics, time)?.count) ?? 0;
+}
+
+/** Returns the sample count if it is too small to support the percentile, and otherwise undefined. */
+export function tooFewOperations(results: Results, metric: Metric): number | undefined {
+  if (!(metric.statistic in latencyQuantiles)) return undefined;
+  const count = sampleCount(results, metric);
+  return isSupported(metric.statistic as LatencyQuantile, count) ? undefined : count;
+}
+
+export function wholeRunMetric(statistic: StatisticName): Metric {
+  return { name: statistic, operation: null, time: 'response', statistic };
+}
+
+export function groupOf({ statistic, time }: Metric): MetricGroup {
+  return time === 'service' ? 'service-time' : table[statistic].group;
 }
 
 export function unitOf(statistic: StatisticName): MetricUnit {
-  return isCounted(statistic) ? countedStatistics[statistic].unit : 'ms';
+  return table[statistic].unit;
 }
 
 export function isHigherBetter({ statistic }: Metric): boolean {
-  return isCounted(statistic) && countedStatistics[statistic].isHigherBetter;
+  return table[statistic].better === 'higher';
 }
 
 /** Formats a value with its unit. */
@@ -162,10 +147,6 @@ export function formatMetric(value: number, statistic: StatisticName): string {
 /** Formats a value and appends the sample count if it is too small, as in `1.2 ms of 22`. */
 export function formatMetricOf(value: number, statistic: StatisticName, tooFew: number | undefined): string {
   return `${formatMetric(value, statistic)}${tooFew === undefined ? '' : ` of ${tooFew.toLocaleString('en-US')}`}`;
-}
-
-function isCounted(statistic: StatisticName): statistic is keyof typeof countedStatistics {
-  return statistic in countedStatistics;
 }
 
 /** Matches the names of driver operations and store commands that read one value. */

@@ -4,7 +4,7 @@ import { checkThreshold, parseThreshold, type Threshold } from '../judge/thresho
 import { formatMetric, type Metric, metricValue, parseMetric } from './metric.js';
 
 const latencies = {
-  count: 10,
+  count: 990,
   min: 0.1,
   mean: 0.4,
   p50: 0.3,
@@ -25,6 +25,8 @@ const statistics = {
 };
 const results = {
   run: { end: 'completed' },
+  config: { operations: [] },
+  verdict: { flaws: [] },
   total: statistics,
   operations: {
     get: statistics,
@@ -54,7 +56,7 @@ describe('metrics', () => {
 
   test('say what is right when a name is wrong', () => {
     expect(parseMetric('get.p98')).toContain('unknown metric "get.p98"');
-    expect(parseMetric('')).toContain('store_bytes_per_key, min, mean, p50, p95, p99, p999, p9999, max');
+    expect(parseMetric('')).toContain('min, mean, p50, p95, p99, p999, p9999, max, hit_ratio');
     expect(parseMetric('service.rate')).toContain('rate has no service time');
     expect(metricValue(results, metric('scan.p99'))).toContain(
       'no operation "scan"; it has get, get_own_puts',
@@ -111,11 +113,12 @@ describe('thresholds', () => {
 });
 
 describe('cache and store metrics', () => {
-  const counts = (ok: number, missing: number) => ({ ...statistics, ok, missing });
+  const counts = (ok: number, missing: number) => ({ ...statistics, ok, missing, failed: 0 });
   const totals = { seconds: 2, cpuUs: 5000, receivedBytes: 3e6, sentBytes: 1e6 };
   const sizes = { keys: 100, dataBytes: 13_000, freshDataBytes: 1000 };
   const run = {
     run: { end: 'completed', measuredSeconds: 2 },
+    verdict: { flaws: [] },
     config: {
       operations: [
         { name: 'lookup', operation: 'get' },

@@ -99,7 +99,7 @@ function scaleFor(panel: SweepPanel, { panels }: Page, metric: SweepMetric): Sca
 }
 
 function axisTitle(metric: SweepMetric, { note }: Scale): string {
-  return `${metricTexts[metric].title}${note}; ${metric === 'ops_per_second' ? 'higher' : 'lower'} is better`;
+  return `${metricTexts[metric].title}${note}; ${metricTexts[metric].better} is better`;
 }
 
 /** The plot area of one panel. */

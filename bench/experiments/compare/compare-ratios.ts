@@ -3,8 +3,10 @@
 // for any distribution, and the t interval.
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
 import { percent } from '../../../results/format.js';
+import { isLatency } from '../../../results/metrics.js';
 import type { Results } from '../../../results/schema.js';
-import { censoringFlaw, firstFlaw, matchesHistograms, sampleFlaw } from '../../judge/run-evidence.js';
+import { isLowerBound } from '../../../results/unanswered.js';
+import { type ComparisonClaim, comparisonBlocker } from '../../judge/evidence.js';
 import {
   holm,
   type Interval,
@@ -48,11 +50,17 @@ export function compareRatios(a: Side, b: Side, options: RatioOptions): MetricCo
   });
   const adjusted = holm(tested.map(({ pValue }) => pValue));
   return tested.map(({ metric, before, after, interval: logInterval }, index) => {
-    const flaw = options.flaw ?? metricFlaw(a, b, metric);
+    const flaw = options.flaw ?? missingValue(a, b, metric);
+    const blocker = (is: ComparisonClaim['is'], tolerance: number): string | undefined =>
+      comparisonBlocker(a.runs, b.runs, {
+        metric,
+        is,
+        sizes: { baseline: before, candidate: after, tolerance },
+      });
     const pValue = design === 'single' ? null : adjusted[index]!;
     const interval = { low: Math.expm1(logInterval.low), high: Math.expm1(logInterval.high) };
     const found = findingOf(metric, interval, pValue === null ? undefined : pValue <= 1 - confidence);
-    const finding = found === 'better' && flaw !== undefined ? 'unknown' : found;
+    const finding = found === 'better' && (flaw ?? blocker('better', 0)) !== undefined ? 'unknown' : found;
     const bound = Math.max(Math.abs(interval.low), Math.abs(interval.high), resolution(metric, before));
     const compared = {
       metric: metric.name,
@@ -64,19 +72,32 @@ export function compareRatios(a: Side, b: Side, options: RatioOptions): MetricCo
       finding,
       bound: finding === 'no difference seen' && Number.isFinite(bound) ? bound : null,
     } as const;
-    return { ...compared, ...judge(metric, compared, options.tolerance, options.tooFew ?? flaw) };
+    const flaws = {
+      ofPass: options.tooFew ?? flaw ?? blocker('no worse', options.tolerance ?? defaultMargin),
+      ofFailure: blocker('worse', options.tolerance ?? 0),
+    };
+    return { ...compared, ...judge(metric, compared, options.tolerance, flaws) };
   });
 }
 
-/** Describes why the runs cannot show that `b` is as good as `a` in this metric, or returns undefined. */
-export function metricFlaw(a: Side, b: Side, metric: Metric): string | undefined {
-  const valueFlaw = (run: Results): string | undefined =>
-    metricValue(run, metric) === 0 ? `${metric.name} is 0 in run ${run.run.id}` : sampleFlaw(run, metric);
-  // Only `b` is checked for values that are just lower bounds. Such a value understates the baseline's
-  // latency, which cannot make `b` look better than it is.
-  return (
-    firstFlaw([...b.runs, ...a.runs], valueFlaw) ?? firstFlaw(b.runs, (run) => censoringFlaw(run, metric))
-  );
+/** Describes a run that has no positive value of the metric, or returns undefined. */
+export function missingValue(a: Side, b: Side, metric: Metric): string | undefined {
+  const results = [...b.runs, ...a.runs].find((run) => Number.isNaN(logarithmOf(run, metric)));
+  if (results === undefined) return undefined;
+  const value = metricValue(results, metric);
+  const run = `run ${results.run.id}`;
+  if (typeof value === 'string') return `${run}: ${value}`;
+  return value === undefined ? `${run} has no samples of ${metric.name}` : `${metric.name} is 0 in ${run}`;
+}
+
+/** Whether the metric can be derived from the run's histograms, which hold only successful operations. */
+function matchesHistograms(results: Results, metric: Metric): boolean {
+  const { operation, time, statistic } = metric;
+  if (!isLatency(statistic)) return true;
+  const own = operation === null ? results.total : results.operations[operation];
+  if (own === undefined || isLowerBound(own, metric)) return false;
+  const successful = (time === 'service' ? own.serviceTimeMs : own.responseTimeMs)?.[statistic];
+  return Math.abs(Number(metricValue(results, metric)) / Number(successful) - 1) < 0.01;
 }
 
 /** Returns the logarithm of the metric in a run, or NaN if the run has no positive value. */
@@ -111,8 +132,8 @@ function judge(
   metric: Metric,
   { a, effect, interval, finding }: Pick<MetricComparison, 'a' | 'effect' | 'interval' | 'finding'>,
   tolerance: number | undefined,
-  flaw: string | undefined,
-): Pick<MetricComparison, 'outcome' | 'reason'> {
+  flaws: { ofPass: string | undefined; ofFailure: string | undefined },
+): Pick<MetricComparison, 'outcome' | 'reason' | 'isExcused'> {
   const [least, most] = isHigherBetter(metric)
     ? [-interval.high, -interval.low]
     : [interval.low, interval.high];
@@ -120,9 +141,12 @@ function judge(
   const margin = tolerance ?? defaultMargin;
   if (finding === 'worse' && least > (tolerance ?? 0)) {
     const beyond = tolerance === undefined ? '' : `, beyond the tolerance of ${percent(tolerance)}`;
-    return { outcome: 'failed', reason: `worse, ${change}${beyond}` };
+    const reason = `worse, ${change}${beyond}`;
+    return flaws.ofFailure === undefined
+      ? { outcome: 'failed', reason }
+      : { outcome: 'inconclusive', reason: `${reason}, but ${flaws.ofFailure}`, isExcused: true };
   }
-  if (flaw !== undefined) return { outcome: 'inconclusive', reason: flaw };
+  if (flaws.ofPass !== undefined) return { outcome: 'inconclusive', reason: flaws.ofPass };
   // Runs that all fall into one histogram bucket have an interval of width zero, which overstates the precision.
   const step = resolution(metric, a);
   if (most <= margin && (step === 0 || effect + step <= margin))

@@ -3,13 +3,12 @@
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { type Check, conclude } from '../../../results/checks.js';
 import { counted } from '../../../results/format.js';
-import type { Results } from '../../../results/schema.js';
-import { firstFlaw, idleOperation, isDead, runFlaw } from '../../judge/run-evidence.js';
+import { isDead, unusableReason } from '../../judge/evidence.js';
 import type { Interval, Metric } from '../../statistics/index.js';
 import { unbounded } from '../../statistics/significance.js';
 import { percentileCautions, runCautions, settingCautions } from './cautions.js';
 import { compareErrors, errorCounts, isErrorJump } from './compare-errors.js';
-import { compareRatios, metricFlaw } from './compare-ratios.js';
+import { compareRatios, missingValue } from './compare-ratios.js';
 import type { Comparison, ComparisonRules, MetricComparison, Side, SideComparison } from './comparison.js';
 import { settingDifferences } from './setting-differences.js';
 import { canDetect, runsNeeded } from './test-difference.js';
@@ -101,11 +100,18 @@ function compareTwo(
   const checks = [...new Set([...requested, 'errors', ...rows.map(({ metric }) => metric)])].map(
     (name): SideCheck => {
       const metric = options.metrics.find((one) => one.name === name);
-      const { outcome, reason } = rows.find((row) => row.metric === name) ?? {
+      const { outcome, reason, isExcused } = rows.find((row) => row.metric === name) ?? {
         outcome: 'inconclusive',
-        reason: (metric && metricFlaw(a, b, metric)) ?? 'no operation was measured',
+        isExcused: false,
+        reason: (metric && missingValue(a, b, metric)) ?? 'no operation was measured',
       };
-      return { name: `${name} of ${b.label}`, outcome, reason };
+      // A measured regression that a flaw may explain must not slip through a gate without --strict.
+      return {
+        name: `${name} of ${b.label}`,
+        outcome,
+        reason,
+        ...(isExcused && { exitCode: ExitCode.inconclusive }),
+      };
     },
   );
   // An error rate that nobody asked for is listed only if there were errors.
@@ -158,7 +164,7 @@ function outrightRegressions(a: Side, b: Side): SideCheck[] {
 
 function evidenceCheck(side: Side, isBaseline: boolean): SideCheck {
   const name = `runs of ${side.label}`;
-  const reason = sideFlaw(side) ?? (isBaseline ? generatorLimit(side.runs) : undefined);
+  const reason = sideFlaw(side);
   if (reason === undefined)
     return { name, outcome: 'passed', reason: counted(side.runs.length, 'usable run') };
   // More runs cannot fix an unreadable run or a baseline in which every operation failed. These cases always
@@ -171,13 +177,5 @@ function evidenceCheck(side: Side, isBaseline: boolean): SideCheck {
 function sideFlaw({ label, runs, unreadable = [] }: Side): string | undefined {
   if (unreadable.length > 0) return `cannot read ${unreadable[0]}; repeat that run or remove its folder`;
   if (runs.length === 0) return `${label} has no runs`;
-  const idle = idleOperation(runs);
-  return firstFlaw(runs, runFlaw) ?? (idle && `no ${idle} operation succeeded in ${label}`);
-}
-
-/** If the load generator limited the baseline, a slower store could reach the same numbers. */
-function generatorLimit(runs: readonly Results[]): string | undefined {
-  const limited = runs.filter(({ verdict }) => verdict.kind === 'GENERATOR-BOUND').length;
-  if (2 * limited <= runs.length) return undefined;
-  return `the verdict is GENERATOR-BOUND in ${limited} of ${counted(runs.length, 'run')}, which can hide a slower store`;
+  return unusableReason(runs);
 }

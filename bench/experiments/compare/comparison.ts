@@ -46,6 +46,8 @@ export interface MetricComparison {
   /** The outcome of this metric's check, which also takes the tolerance and missing evidence into account. */
   readonly outcome: CheckOutcome;
   readonly reason: string;
+  /** Set if the metric regressed beyond the tolerance, but a flaw of the runs could have caused that. */
+  readonly isExcused?: true;
 }
 
 /** The run-to-run variation of the baseline, measured before the comparison. */

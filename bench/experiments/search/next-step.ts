@@ -51,7 +51,8 @@ export function nextStep(trials: readonly Trial[], settings: SearchSettings): St
   const rates = [...new Set(trials.map(({ rate }) => rate))].sort((a, b) => a - b);
   const holds = rates.filter((rate) => decisionOn(trials, rate, settings.repeats) === true).at(-1);
   // If every trial so far is inconclusive, the search ends, because a lower rate would give no more evidence.
-  if (trials.length >= settings.repeats && trials.every(({ outcome }) => outcome === 'inconclusive'))
+  const counted = trials.filter(isCounted);
+  if (counted.length >= settings.repeats && counted.every(({ outcome }) => outcome === 'inconclusive'))
     return { kind: 'done', holds, fails: undefined };
   const undecided = rates.filter((rate) => decisionOn(trials, rate, settings.repeats) === undefined);
   const bound = undecided.find((rate) => isGeneratorLimit(trials, rate));

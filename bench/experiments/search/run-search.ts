@@ -1,15 +1,13 @@
 // Runs a search with one run per trial. Its state is saved after each trial, so that an interrupted search
 // can be resumed.
 
-import { type Conclusion, combineOutcomes } from '../../../results/checks.js';
-import type { Results, ThresholdOutcome } from '../../../results/schema.js';
-import { concludeRun } from '../../judge/conclude-run.js';
-import { parseThreshold, type Threshold } from '../../judge/threshold.js';
-import { busyShareMax, lagMsMin, lagShareMax, limitedShareMax, loopDelayMsMax } from '../../judge/verdict.js';
-import { unitOf } from '../../statistics/index.js';
+import type { Conclusion } from '../../../results/checks.js';
+import type { Results } from '../../../results/schema.js';
+import type { Threshold } from '../../judge/threshold.js';
 import { type Capacity, capacityOf } from './capacity.js';
 import { concludeSearch } from './conclude-search.js';
-import { boundTrials, nextStep, type SearchSettings, type Step, servedShareMin } from './next-step.js';
+import { trialOf } from './judge-trial.js';
+import { boundTrials, nextStep, type SearchSettings, type Step } from './next-step.js';
 import type { Trial } from './trial.js';
 
 export interface SearchReport {
@@ -72,65 +70,6 @@ export async function runSearch(options: SearchOptions): Promise<ConcludedSearch
     onTrial(trial, trials);
     await save({ ...start, trials });
   }
-}
-
-export function trialOf(rate: number, results: Results, folder: string): Trial {
-  const { total, thresholds = [], schedule } = results;
-  const limit = generatorLimit(results);
-  const latencies = total.inclusiveTimeMs ?? total.responseTimeMs;
-  const { checks } = concludeRun(results);
-  // Ignore the verdict check, because `generatorLimit` detects an overloaded generator here. Ignore output
-  // checks, because unwritten files do not change what was measured.
-  const unmet = checks.filter(
-    ({ kind, required, outcome }) =>
-      required && outcome !== 'passed' && kind !== 'output' && kind !== 'verdict',
-  );
-  const reasons = unmet.map(({ name, reason }) => `${name}: ${reason}`);
-  // With random arrivals, a trial offers a little more or less than its rate.
-  const offered = schedule?.offeredPerSecond ?? rate;
-  const isServed = total.opsPerSecond >= servedShareMin * offered;
-  if (!isServed)
-    reasons.push(`only ${Math.round(total.opsPerSecond)} of ${Math.round(offered)} ops/s were served`);
-  const outcome = combineOutcomes([isServed ? 'passed' : 'failed', ...unmet.map((check) => check.outcome)]);
-  const broken = results.verification?.broken ?? [];
-  return {
-    rate,
-    achieved: total.opsPerSecond,
-    passed: outcome === 'passed',
-    outcome,
-    ...(broken.length > 0 && { broken }),
-    reasons,
-    p50Ms: latencies?.p50 ?? null,
-    p99Ms: latencies?.p99 ?? null,
-    levels: thresholds.flatMap(levelOf),
-    generatorBound: limit !== undefined,
-    generatorBusy: limit === 'busy',
-    workersBusy: (schedule?.limitedShare ?? 0) > limitedShareMax,
-    folder,
-  };
-}
-
-/** The measured value of a latency bound; empty for bounds on rates and errors. */
-function levelOf({ threshold, value }: ThresholdOutcome): Trial['levels'] {
-  const parsed = parseThreshold(threshold);
-  if (typeof parsed === 'string' || unitOf(parsed.metric.statistic) !== 'ms') return [];
-  return [{ metric: parsed.metric.name, valueMs: value, boundMs: parsed.bound }];
-}
-
-/**
- * Returns whether the load generator limited a trial. `busy` means that its threads were saturated. `late`
- * means that it sent operations late despite a free worker, or read replies late. Busy workers are not a
- * generator limit, because an overloaded store also keeps all workers busy in an open loop.
- */
-export function generatorLimit({ generator, total, schedule }: Results): 'busy' | 'late' | undefined {
-  if (generator.loadThreadUtilization > busyShareMax) return 'busy';
-  // Event loop delay inflates service times, and with them the time that workers appear busy.
-  const loopDelayMs = generator.eventLoopDelayMs?.p99 ?? 0;
-  if (loopDelayMs > Math.max(loopDelayMsMax, total.serviceTimeMs?.p99 ?? 0)) return 'late';
-  // If the workers were waiting for the store, any schedule lag is caused by the store, not by the generator.
-  if ((schedule?.limitedShare ?? 0) > limitedShareMax) return undefined;
-  const lagMsMax = Math.max(lagMsMin, lagShareMax * (total.responseTimeMs?.p99 ?? 0));
-  return (generator.scheduleLagMs?.p99 ?? 0) > lagMsMax ? 'late' : undefined;
 }
 
 /** A trial needs this many operations above its highest percentile, or noise decides the outcome. */

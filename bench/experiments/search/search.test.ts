@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import type { Results } from '../../../results/schema.js';
 import { parseThreshold, type Threshold } from '../../judge/threshold.js';
 import { Xoshiro128 } from '../../statistics/random/index.js';
+import { syntheticRun } from '../compare/testing/synthetic-runs.js';
 import { capacityOf } from './capacity.js';
+import { trialOf } from './judge-trial.js';
 import { nextStep, type SearchSettings } from './next-step.js';
-import { generatorLimit, trialMs, trialOf } from './run-search.js';
+import { trialMs } from './run-search.js';
 import type { Trial } from './trial.js';
 
 const settings: SearchSettings = { from: 1000, to: 1_000_000, repeats: 3, precision: 0.05 };
@@ -55,33 +56,18 @@ describe('a trial', () => {
 
   test('passes when the store served all of the randomly arriving load', () => {
     const served = (opsPerSecond: number) => {
-      const results = {
-        run: { end: 'completed', measuredSeconds: 1 },
-        config: {},
-        verdict: { kind: 'VALID' },
-        generator: {},
-        total: { opsPerSecond, ok: opsPerSecond },
-        schedule: { offeredPerSecond: 97 },
+      const schedule = {
+        offered: 97,
+        dropped: 0,
+        backlog: 0,
+        offeredPerSecond: 97,
+        achievedPerSecond: 97,
+        limitedShare: 0,
       };
-      return trialOf(100, results as Results, '').passed;
+      return trialOf(100, syntheticRun({ rate: opsPerSecond }, { schedule }), '').passed;
     };
     expect(served(97)).toBe(true);
     expect(served(94)).toBe(false);
-  });
-
-  test('counts against the generator if it was late or overloaded, but not if the workers were busy', () => {
-    const results = (generator: object, responseMs: number, serviceMs: number, limitedShare = 0) =>
-      ({
-        generator: { loadThreadUtilization: 0.2, ...generator },
-        total: { responseTimeMs: { p99: responseMs }, serviceTimeMs: { p99: serviceMs } },
-        schedule: { limitedShare },
-      }) as Results;
-    const readLate = { eventLoopDelayMs: { p99: 18, max: 30 } };
-    expect(generatorLimit(results({ scheduleLagMs: { p99: 18 } }, 20, 2))).toBe('late');
-    expect(generatorLimit(results(readLate, 200, 12, 0.9))).toBe('late');
-    expect(generatorLimit(results({ loadThreadUtilization: 0.95 }, 20, 2))).toBe('busy');
-    expect(generatorLimit(results({ scheduleLagMs: { p99: 5 }, ...readLate }, 800, 20))).toBeUndefined();
-    expect(generatorLimit(results({ scheduleLagMs: { p99: 18 } }, 20, 12, 0.9))).toBeUndefined();
   });
 });
 

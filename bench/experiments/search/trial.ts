@@ -22,7 +22,7 @@ export interface Trial {
   readonly p99Ms: number | null;
   /** The latencies that the SLO bounds. */
   readonly levels: readonly { metric: string; valueMs: number | null; boundMs: number }[];
-  /** Whether the generator was late or saturated, in which case a failure is not the store's fault. */
+  /** Whether a late or saturated generator could have caused every failure of the trial. */
   readonly generatorBound: boolean;
   /** Whether a load thread was saturated, so that repeating the trial would not help. */
   readonly generatorBusy?: boolean;

@@ -7,6 +7,8 @@
 // the two stores being compared, of all stores at the point, and of the whole sweep. Because this choice is
 // conservative, the test may add a few degrees of freedom from the other points. analyze-sweep.test.ts checks
 // the false positive rate by simulation.
+import type { Flaw } from '../../../results/flaws.js';
+import { sweepMetrics } from '../../../results/metrics.js';
 import {
   type Estimate,
   type Gap,
@@ -18,7 +20,9 @@ import {
   sweepMetricNames,
   sweepVerdicts,
 } from '../../../results/sweep.js';
-import { mean, meanInterval, studentQuantile } from '../../statistics/index.js';
+import { couldProduce } from '../../judge/evidence.js';
+import { flaw, slowedDown } from '../../judge/flaw.js';
+import { mean, meanInterval, studentQuantile, wholeRunMetric } from '../../statistics/index.js';
 
 /** Relative differences below this value are never reported, even if every repeat shows them. */
 const differenceMin = 0.01;
@@ -32,10 +36,8 @@ const borrowedDegreesMax = 4;
 /** Stands in for zero, which has no logarithm. */
 const valueMin = 1e-4;
 
-/**
- * A saturated load generator distorts these metrics. It does not distort the store's CPU and memory costs.
- */
-const loadMetrics: readonly SweepMetric[] = ['ops_per_second', 'p50_ms', 'p99_ms'];
+/** Stands in for the flaws of a generator-bound run in a sweep that was saved without them. */
+const unknownLimit = flaw('generator-saturated', { problem: '', advice: '', effects: slowedDown() });
 
 /** The runs of one store at one point. */
 type CellRuns = readonly [SweepRun, ...SweepRun[]];
@@ -79,7 +81,7 @@ export function estimateCells(sweep: MeasuredSweep): SweepCell[] {
 
 function estimate(values: readonly number[], metric: SweepMetric, confidence: number): Estimate {
   if (values.length === 1) return { value: values[0]!, low: null, high: null };
-  const isShare = metric === 'miss_ratio';
+  const isShare = sweepMetrics[metric].unit === 'share';
   const samples = isShare ? values : values.map(logarithm);
   const back = isShare ? (share: number) => Math.min(1, Math.max(0, share)) : Math.exp;
   const { low, high } = meanInterval(samples, confidence);
@@ -97,25 +99,47 @@ interface Sample {
   readonly count: number;
   readonly mean: number;
   readonly variance: number;
-  readonly isGeneratorBound: boolean;
+  /** True if the true value may be worse, so that the store can lose but neither win nor tie. */
+  readonly isFlattered: boolean;
+  /** Only samples of the same kind are ranked together. */
+  readonly kind: string | undefined;
+  /** Whether the load generator could have made the store look worse than the logarithm `rival`. */
+  isExcused(rival: number): boolean;
 }
 
 /** A cell with a failed run has no sample, because using only its successful runs would bias the result. */
 function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
   const logs = runs.flatMap((run) => {
     const value = run.values[metric];
-    return value === undefined || !isUsable(run) || run.unreliable.includes(metric) ? [] : [logarithm(value)];
+    const isUnknown = run.unreliable.includes(metric) && !run.flattered?.includes(metric);
+    return value === undefined || !isUsable(run) || isUnknown ? [] : [logarithm(value)];
   });
   if (logs.length < Math.max(2, runs.length)) return [];
   const center = mean(logs);
   const variance = logs.reduce((sum, one) => sum + (one - center) ** 2, 0) / (logs.length - 1);
-  const rounding = metric.endsWith('_ms') ? (latencyStepMs / 2 / Math.exp(center)) ** 2 : 0;
-  const isGeneratorBound =
-    loadMetrics.includes(metric) && runs.some(({ verdict }) => verdict === 'GENERATOR-BOUND');
-  const { point, store } = runs[0];
+  const { unit, statistic } = sweepMetrics[metric];
+  const rounding = unit === 'ms' ? (latencyStepMs / 2 / Math.exp(center)) ** 2 : 0;
+  const { point, store, dataIn } = runs[0];
+  const claim = { metric: wholeRunMetric(statistic), is: 'bad' } as const;
   return [
-    { point, store, count: logs.length, mean: center, variance: variance + rounding, isGeneratorBound },
+    {
+      point,
+      store,
+      count: logs.length,
+      mean: center,
+      variance: variance + rounding,
+      isFlattered: runs.some(({ unreliable }) => unreliable.includes(metric)),
+      kind: metric === 'store_bytes_per_key' ? dataIn : undefined,
+      isExcused: (rival) =>
+        runs
+          .flatMap(generatorFlaws)
+          .some((one) => couldProduce(one, { ...claim, bound: Math.exp(rival) }, Math.exp(center))),
+    },
   ];
+}
+
+function generatorFlaws({ flaws, verdict }: SweepRun): Flaw[] {
+  return flaws ?? (verdict === 'GENERATOR-BOUND' ? [unknownLimit] : []);
 }
 
 /** Ranks the stores by each of `metrics`. The first metric gets half of the allowed false positive rate. */
@@ -129,19 +153,30 @@ export function rankStores(sweep: MeasuredSweep, metrics: readonly SweepMetric[]
     const overall = pooledNoise(samples);
     const byPoint = new Map<number, Sample[]>();
     for (const sample of samples) byPoint.set(sample.point, [...(byPoint.get(sample.point) ?? []), sample]);
-    const sign = metric === 'ops_per_second' ? -1 : 1;
+    const sign = sweepMetrics[metric].better === 'higher' ? -1 : 1;
     return [...byPoint].flatMap(([point, rivals]) => {
-      const [best, ...others] = rivals.sort((a, b) => sign * (a.mean - b.mean));
-      if (best === undefined || others.length === 0) return [];
+      const sorted = largestKind(rivals).sort((a, b) => sign * (a.mean - b.mean));
+      const start = sorted.findIndex(({ isFlattered }) => !isFlattered);
+      if (start < 0) return [];
+      const best = sorted[start]!;
       const local = pooledNoise(rivals);
       const test = {
         alpha,
         variance: Math.max(local.variance, overall.variance),
         degrees: Math.min(local.degrees + borrowedDegreesMax, overall.degrees),
       };
-      return [{ point, metric, best: best.store, gaps: others.map((other) => gapOf(best, other, test)) }];
+      const gaps = sorted.slice(start + 1).flatMap((other) => {
+        const gap = gapOf(best, other, test);
+        return other.isFlattered && gap.finding === 'within noise' ? [] : [gap];
+      });
+      return gaps.length === 0 ? [] : [{ point, metric, best: best.store, gaps }];
     });
   });
+}
+
+function largestKind(samples: readonly Sample[]): Sample[] {
+  const groups = samples.map(({ kind }) => samples.filter((one) => one.kind === kind));
+  return groups.reduce((largest, group) => (group.length > largest.length ? group : largest));
 }
 
 interface Noise {
@@ -163,7 +198,9 @@ function gapOf(best: Sample, other: Sample, test: Noise & { alpha: number }): Ga
   const difference = best.mean - other.mean;
   const isSignificant = Math.abs(difference) > Math.max(margin, Math.log1p(differenceMin));
   // A generator-bound store may be better than it looks. It can still win, but it cannot lose or tie.
-  const isHidden = other.isGeneratorBound || (best.isGeneratorBound && !isSignificant);
+  const isHidden = isSignificant
+    ? other.isExcused(best.mean)
+    : [best, other].some((one) => one.isExcused(one.mean + Math.max(margin, Math.log1p(differenceMin))));
   return {
     store: other.store,
     ratio: Math.exp(difference),

@@ -1,50 +1,35 @@
 // Reduces the results of a run to its row in a sweep. A sweep keeps nothing else of a run in memory.
 import type { Check } from '../../../results/checks.js';
 import { oneLine } from '../../../results/format.js';
+import { sweepMetrics } from '../../../results/metrics.js';
 import type { Results } from '../../../results/schema.js';
 import { type SweepMetric, type SweepRun, sweepMetricNames } from '../../../results/sweep.js';
 import { conclusionOf } from '../../judge/conclude-run.js';
-import { censoringFlaw, missShareMax, runFlaw, sampleFlaw } from '../../judge/run-evidence.js';
-import { busyShareMax } from '../../judge/verdict.js';
-import { metricValue, parseMetric } from '../../statistics/index.js';
+import { blockingFlaws, unusableFlaw } from '../../judge/evidence.js';
+import { limits } from '../../judge/limits.js';
+import { flawsOf } from '../../judge/run-flaws.js';
+import { metricValue, wholeRunMetric } from '../../statistics/index.js';
 import { redacted } from './describe-sweep.js';
 import { runFaults } from './sweep-faults.js';
 
 export type RunResult = Omit<SweepRun, 'point' | 'store' | 'repeat'>;
-
-/** Maps each sweep metric to the run metric that provides its value. */
-const sources: Readonly<Record<SweepMetric, string>> = {
-  ops_per_second: 'rate',
-  p50_ms: 'p50',
-  p99_ms: 'p99',
-  miss_ratio: 'hit_ratio',
-  store_cpu_us_per_op: 'store_cpu_us_per_op',
-  store_bytes_per_key: 'store_bytes_per_key',
-};
 
 /** The sweep evaluates these kinds of checks itself, from the verdicts of all runs. */
 const verdictKinds: readonly Check['kind'][] = ['run', 'operations', 'verdict'];
 const reasonLengthMax = 400;
 
 export function measuredRow(results: Results, folder: string): RunResult {
-  const values: RunResult['values'] = {};
-  const unreliable: SweepMetric[] = [];
-  for (const name of sweepMetricNames) {
-    const metric = parseMetric(sources[name]);
-    const value = typeof metric === 'string' ? undefined : metricValue(results, metric);
-    if (typeof metric === 'string' || typeof value !== 'number' || !Number.isFinite(value)) continue;
-    values[name] = name === 'miss_ratio' ? 1 - value : value;
-    if (name.endsWith('_ms') && (sampleFlaw(results, metric) ?? censoringFlaw(results, metric)))
-      unreliable.push(name);
-  }
   const { checks } = conclusionOf(results);
-  const { verdict, reason } = judge(results, checks, values.miss_ratio);
+  const { verdict, reason } = judge(results, checks);
+  const flaws = flawsOf(results, limits.sweep).filter(({ cause }) => cause === 'generator');
+  const dataIn = (results.store?.totals as { dataIn?: string } | undefined)?.dataIn;
   const faults = runFaults(results);
   return {
     folder,
     verdict,
-    values,
-    unreliable,
+    ...measuredValues(results),
+    ...(flaws.length > 0 && { flaws }),
+    ...(dataIn && { dataIn }),
     errors: results.total.failed,
     ...(reason !== undefined && { reason: oneLine(reason, reasonLengthMax) }),
     checks: checks.filter(({ kind, required }) => required && !verdictKinds.includes(kind)),
@@ -52,25 +37,36 @@ export function measuredRow(results: Results, folder: string): RunResult {
   };
 }
 
-function judge(
-  results: Results,
-  checks: readonly Check[],
-  missRatio = 1,
-): Pick<RunResult, 'verdict' | 'reason'> {
-  const { verdict, generator, errors, run } = results;
+function measuredValues(results: Results): Pick<RunResult, 'values' | 'unreliable' | 'flattered'> {
+  const values: RunResult['values'] = {};
+  const unreliable: SweepMetric[] = [];
+  const flattered: SweepMetric[] = [];
+  for (const name of sweepMetricNames) {
+    const metric = wholeRunMetric(sweepMetrics[name].statistic);
+    const value = metricValue(results, metric);
+    if (typeof value !== 'number' || !Number.isFinite(value)) continue;
+    values[name] = sweepMetrics[name].isComplement ? 1 - value : value;
+    const flaws = blockingFlaws(results, { metric, is: 'good' }, limits.sweep);
+    if (flaws.length === 0) continue;
+    unreliable.push(name);
+    // A store's own failures never excuse it, so it can still lose.
+    if (flaws.every(({ cause }) => cause === 'store')) flattered.push(name);
+  }
+  return { values, unreliable, ...(flattered.length > 0 && { flattered }) };
+}
+
+function judge(results: Results, checks: readonly Check[]): Pick<RunResult, 'verdict' | 'reason'> {
+  const { verdict, errors } = results;
   const example = errors[0] === undefined ? '' : ` (${errors[0].example})`;
   const failure = checks.find(
     ({ kind, outcome }) => ['run', 'operations'].includes(kind) && outcome !== 'passed',
   );
   if (failure !== undefined) return { verdict: 'FAILED', reason: failure.reason + example };
-  if (verdict.kind === 'INVALID') return { verdict: 'INVALID', reason: verdict.reasons[0] };
-  // A sweep measures all operations together, so an operation that always misses is acceptable as long as
-  // other reads hit.
-  const flaw = runFlaw(missRatio > missShareMax ? results : { ...results, operations: {} });
-  if (flaw !== undefined)
-    return { verdict: 'INVALID', reason: flaw.replace(`run ${run.id}`, 'the run') + example };
+  const flaws = flawsOf(results, limits.sweep);
+  const unusable = unusableFlaw(results, limits.sweep) ?? flaws.find(({ code }) => code === 'reads-missed');
+  if (unusable !== undefined) return { verdict: 'INVALID', reason: unusable.problem + example };
   // UNSTABLE takes precedence in a run's verdict, but a saturated generator matters more for a ranking.
-  if (verdict.kind === 'UNSTABLE' && generator.loadThreadUtilization > busyShareMax)
+  if (verdict.kind === 'UNSTABLE' && flaws.some(({ code }) => code === 'generator-saturated'))
     return { verdict: 'GENERATOR-BOUND', reason: verdict.reasons.join('; ') };
   return { verdict: verdict.kind, reason: verdict.reasons[0] };
 }

@@ -72,7 +72,9 @@ function rankingSentences(sweep: RankedSweep, metric: SweepMetric): string[] {
     ...(bound.length === 0
       ? []
       : [`The load generator was a limit${at(bound)}, which may hide the best store.`]),
-    ...(lacking.length === 0 ? [] : [`There is no full ranking${at(lacking)}: ${lackOf(sweep, lacking)}.`]),
+    ...(lacking.length === 0
+      ? []
+      : [`There is no full ranking${at(lacking)}: ${lackOf(sweep, lacking, metric)}.`]),
   ];
   return sentences.map((text, i) =>
     i === 0 ? text.replace(/^T(?=he difference|he load|here is)/, 't') : text,
@@ -84,13 +86,14 @@ function leadSentence(sweep: RankedSweep, leads: readonly Ranking[], at: Place):
   const nearest = leads.map(({ gaps }) => gaps[0]!);
   const rivals = [...new Set(nearest.map(({ store }) => store))];
   const rival = rivals.length === 1 ? rivals[0] : 'the runner-up';
-  const direction = metric === 'ops_per_second' ? 'higher' : 'lower';
+  const direction = metricTexts[metric].better;
   const levelOf = (label: string | undefined): string => {
     const cell = cellsAt(sweep, leads).find(({ store }) => store === label);
     return metricTexts[metric].format(cell!.estimates[metric]!.value);
   };
   const levels = leads.length === 1 ? ` (${levelOf(best)} against ${levelOf(rival)})` : '';
-  return `${best} leads${at(leads)}, ${sizeOf(nearest)} ${direction} than ${rival}${levels}.`;
+  const isBound = cellsAt(sweep, leads).some(({ estimates }) => estimates[metric]?.unreliable);
+  return `${best} leads${at(leads)}, ${isBound ? 'at least ' : ''}${sizeOf(nearest)} ${direction} than ${rival}${levels}.`;
 }
 
 function tieSentence(sweep: RankedSweep, ties: readonly Ranking[], at: Place): string {
@@ -116,7 +119,7 @@ function trailSentence(rankings: readonly Ranking[], label: string, at: Place): 
   const own = rankings.filter(({ gaps }) => gaps.some(isBehind));
   if (own.length === 0) return [];
   const inverted = own.map(({ gaps }) => ({ ratio: 1 / gaps.find(isBehind)!.ratio }));
-  const direction = own[0]!.metric === 'ops_per_second' ? 'lower' : 'higher';
+  const direction = metricTexts[own[0]!.metric].better === 'higher' ? 'lower' : 'higher';
   const winners = [...new Set(own.map(({ best }) => best))];
   const winner = winners.length === 1 ? winners[0] : 'the best store';
   return [`${label} trails${at(own)}, ${sizeOf(inverted)} ${direction} than ${winner}.`];
@@ -133,7 +136,10 @@ function cellsAt({ cells }: RankedSweep, places: readonly { point: number }[]): 
   return cells.filter(({ point }) => wanted.has(point));
 }
 
-function lackOf(sweep: RankedSweep, places: readonly { point: number }[]): string {
+function lackOf(sweep: RankedSweep, places: readonly { point: number }[], metric: SweepMetric): string {
+  const kinds = new Set(sweep.runs.flatMap(({ dataIn }) => dataIn ?? []));
+  if (metric === 'store_bytes_per_key' && kinds.size > 1)
+    return 'some stores count memory and others disk space';
   if (sweep.repeats < 2) return 'one repeat cannot show the noise, so use --repeats 3 or more';
   const cells = cellsAt(sweep, places);
   const failed = [...new Set(cells.filter((cell) => !isUsable(cell)).map(({ store }) => store))];

@@ -1,10 +1,30 @@
 // Renders sweep.csv, which has one row per run.
 import { stringify } from 'csv-stringify/sync';
-import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
+import { sweepMetrics } from '../../../results/metrics.js';
+import {
+  type MeasuredSweep,
+  type SweepMetric,
+  type SweepRun,
+  sweepMetricNames,
+} from '../../../results/sweep.js';
 import { faultMetricNames } from '../../../results/sweep-faults.js';
 import { gapOf } from './sweep-faults.js';
 
 type Columns = Readonly<Record<string, (run: SweepRun) => string | number | null | undefined>>;
+
+/** The CSV has the statistic itself where the sweep shows its complement. */
+function metricColumns(names: readonly SweepMetric[]): Columns {
+  return Object.fromEntries(
+    names.map((name) => {
+      const { isComplement, statistic } = sweepMetrics[name];
+      const cellOf = ({ values: { [name]: value } }: SweepRun) =>
+        isComplement && value !== undefined ? 1 - value : value;
+      return [isComplement ? statistic : name, cellOf];
+    }),
+  );
+}
+
+const errorsPosition = sweepMetricNames.indexOf('miss_ratio');
 
 /**
  * The columns that follow `store` and the varied parameters. A field is empty if the run did not measure that
@@ -12,13 +32,9 @@ type Columns = Readonly<Record<string, (run: SweepRun) => string | number | null
  */
 const columns: Columns = {
   repeat: (run) => run.repeat,
-  ops_per_second: ({ values }) => values.ops_per_second,
-  p50_ms: ({ values }) => values.p50_ms,
-  p99_ms: ({ values }) => values.p99_ms,
+  ...metricColumns(sweepMetricNames.slice(0, errorsPosition)),
   errors: (run) => run.errors,
-  hit_ratio: ({ values }) => (values.miss_ratio === undefined ? undefined : 1 - values.miss_ratio),
-  store_cpu_us_per_op: ({ values }) => values.store_cpu_us_per_op,
-  store_bytes_per_key: ({ values }) => values.store_bytes_per_key,
+  ...metricColumns(sweepMetricNames.slice(errorsPosition)),
   verdict: (run) => run.verdict,
   reason: (run) => run.reason,
   folder: (run) => run.folder,

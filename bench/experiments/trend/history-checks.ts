@@ -5,7 +5,7 @@ import type { Check } from '../../../results/checks.js';
 import { formatChange } from '../../../results/findings.js';
 import { counted, percent } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
-import { censoringFlaw, idleOperation, isDead, runFlaw, sampleFlaw } from '../../judge/run-evidence.js';
+import { comparisonBlocker, isDead, unusableReason } from '../../judge/evidence.js';
 import { changePoints, isHigherBetter, type Metric, mean } from '../../statistics/index.js';
 import { errorCounts, isErrorJump } from '../compare/compare-errors.js';
 import { defaultMargin } from '../compare/comparison.js';
@@ -13,7 +13,8 @@ import { defaultMargin } from '../compare/comparison.js';
 interface HistoryEvidence {
   /** Every run with this name, oldest first, including invalid runs. */
   readonly all: readonly Results[];
-  /** The metric in the valid runs, oldest first. */
+  /** The valid runs that measured the metric, and its value in each of them. */
+  readonly valid: readonly Results[];
   readonly values: readonly number[];
   readonly changes: readonly { at: number; finding: 'better' | 'worse'; effect: number }[];
   readonly metric: Metric;
@@ -41,31 +42,34 @@ export function historyChecks(evidence: HistoryEvidence): HistoryCheck[] {
   ];
 }
 
-function judgeNewestRun({ all, metric, unreadable }: HistoryEvidence): Judgement {
+function judgeNewestRun({ all, valid, metric, unreadable }: HistoryEvidence): Judgement {
   const newest = all.at(-1);
   if (newest === undefined) return { outcome: 'inconclusive', reason: 'there are no runs' };
   const run = `run ${newest.run.id}`;
   if (isDead(newest)) return { outcome: 'failed', reason: `every operation failed in ${run}` };
   const [broken] = newest.verification?.broken ?? [];
   if (broken !== undefined) return { outcome: 'failed', reason: `${run} violated the guarantee ${broken}` };
-  const idle = idleOperation([newest]);
   const flaw =
-    runFlaw(newest) ??
-    (idle && `no ${idle} operation succeeded in ${run}`) ??
-    sampleFlaw(newest, metric) ??
-    censoringFlaw(newest, metric) ??
+    unusableReason([newest]) ??
+    (valid.at(-1) === newest ? undefined : `${run} has no value of ${metric.name}`) ??
     (unreadable[0] && `cannot read ${unreadable[0]}; remove that folder if it is not part of this history`);
   return flaw === undefined
     ? { outcome: 'passed', reason: `${run} is usable` }
     : { outcome: 'inconclusive', reason: flaw };
 }
 
-function judgeTrend({ values, changes, metric, runsNeeded }: HistoryEvidence): Judgement {
+function judgeTrend(evidence: HistoryEvidence): Judgement {
+  const { values, changes, metric, runsNeeded } = evidence;
   const latest = changes.at(-1);
   const level = values.slice(latest?.at ?? 0);
   const runs = `the last ${counted(level.length, 'run')}`;
-  if (latest?.finding === 'worse')
-    return { outcome: 'failed', reason: `worse in ${runs}, ${formatChange(latest.effect)}` };
+  if (latest?.finding === 'worse') {
+    const reason = `worse in ${runs}, ${formatChange(latest.effect)}`;
+    const excuse = blockerAt(evidence, { from: changes.at(-2)?.at ?? 0, at: latest.at }, 'worse');
+    return excuse === undefined
+      ? { outcome: 'failed', reason }
+      : { outcome: 'inconclusive', reason: `${reason}, but ${excuse}` };
+  }
   // The latest change may be a small improvement that follows a large regression, so use the net effect of
   // all changes from the last regression on.
   const regression = changes.findLastIndex(({ finding }) => finding === 'worse');
@@ -81,12 +85,25 @@ function judgeTrend({ values, changes, metric, runsNeeded }: HistoryEvidence): J
       outcome: 'inconclusive',
       reason: `too few runs to detect a change; at least ${runsNeeded} are needed`,
     };
+  const flaw = blockerAt(evidence, { from: latest?.at ?? 0, at: values.length - 1 }, 'no worse');
+  if (flaw !== undefined) return { outcome: 'inconclusive', reason: flaw };
   // Skip the outlier test for error rates, because it uses ratios and an error rate can be zero.
   // `judgeErrors` checks the newest error rate instead.
   const outlier = metric.statistic === 'errors' ? undefined : outlierChange(level, metric);
   if (outlier === undefined) return { outcome: 'passed', reason: `no significant change in ${runs}` };
   const reason = `the newest run is at ${formatChange(outlier)} from the usual level; more runs will show whether that lasts`;
   return { outcome: 'inconclusive', reason };
+}
+
+/** Compares the runs from `at` on with those between `from` and `at`, and describes a flaw that blocks the claim. */
+function blockerAt(
+  { valid, values, metric }: HistoryEvidence,
+  { from, at }: { from: number; at: number },
+  is: 'worse' | 'no worse',
+): string | undefined {
+  const tolerance = is === 'worse' ? 0 : defaultMargin;
+  const sizes = { baseline: mean(values.slice(from, at)), candidate: mean(values.slice(at)), tolerance };
+  return comparisonBlocker(valid.slice(from, at), valid.slice(at), { metric, is, sizes });
 }
 
 /**

@@ -3,6 +3,7 @@
 import { type Conclusion, conclude } from '../../../results/checks.js';
 import { counted } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
+import { isInvalid } from '../../judge/evidence.js';
 import { changePointValuesMin } from '../../statistics/change-points.js';
 import {
   changePoints,
@@ -74,7 +75,7 @@ export function historyOf(
 ): History {
   const kept = all.flatMap((results) => {
     const value = metricValue(results, metric);
-    return typeof value === 'number' && results.verdict.kind !== 'INVALID' ? [{ results, value }] : [];
+    return typeof value === 'number' && !isInvalid(results) ? [{ results, value }] : [];
   });
   const values = kept.map(({ value }) => value);
   const found = changePoints(values, 1 - confidence);
@@ -100,7 +101,16 @@ export function historyOf(
     tooFewOperations: tooFewOperations(results, metric),
   }));
   const runsNeeded = changePointValuesMin(1 - confidence);
-  const checks = historyChecks({ all, values, changes, metric, confidence, runsNeeded, unreadable });
+  const checks = historyChecks({
+    all,
+    valid: kept.map(({ results }) => results),
+    values,
+    changes,
+    metric,
+    confidence,
+    runsNeeded,
+    unreadable,
+  });
   const conclusion = conclude(checks.map((check) => ({ kind: 'history', ...check, required: strict })));
   const leftOut = all.length - kept.length;
   return { name, metric: metric.name, confidence, runs, changes, leftOut, runsNeeded, conclusion };

@@ -119,7 +119,7 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
       const { run: facts, verdict, total } = resultsOf(ended);
       expect(ended.code).toBe(2);
       expect([facts.end, verdict.kind]).toEqual(['agent-lost', 'INVALID']);
-      expect(verdict.reasons[0]).toMatch(/^agent two was lost after \d+\.\d s: no heartbeat for 5 s$/);
+      expect(verdict.reasons[0]).toMatch(/^Agent two was lost after \d+\.\d s: no heartbeat for 5 s/);
       expect(total.ok).toBeGreaterThan(0);
       const again = await runRkv(runArgs(folder, '--agents', '2', '--max-operations', '1000'));
       expect([again.code, resultsOf(again).total.ok]).toEqual([0, 1000]);
@@ -140,7 +140,7 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
       const [left, cut] = await Promise.all([agents.get('one')!.ended, next.ended]);
       expect(left).toMatchObject({ code: 0, stderr: '' });
       expect(cut.code).toBe(2);
-      expect(resultsOf(cut).verdict.reasons[0]).toMatch(/^agent one was lost after .* s: it was shut down$/);
+      expect(resultsOf(cut).verdict.reasons[0]).toMatch(/^Agent one was lost after .* s: it was shut down/);
     });
   });
 

@@ -1,0 +1,70 @@
+// Turns the results of one run into a trial of a search, and decides whether a failure is the generator's fault.
+import { combineOutcomes } from '../../../results/checks.js';
+import type { Flaw } from '../../../results/flaws.js';
+import type { Results, ThresholdOutcome } from '../../../results/schema.js';
+import { concludeRun } from '../../judge/conclude-run.js';
+import { blockingFlaws } from '../../judge/evidence.js';
+import { limitedShareMax } from '../../judge/judge-generator.js';
+import { limits } from '../../judge/limits.js';
+import { flawsOf } from '../../judge/run-flaws.js';
+import { checkThreshold, parseThreshold, type Threshold, thresholdBlockers } from '../../judge/threshold.js';
+import { unitOf, wholeRunMetric } from '../../statistics/index.js';
+import { servedShareMin } from './next-step.js';
+import type { Trial } from './trial.js';
+
+export function trialOf(rate: number, results: Results, folder: string): Trial {
+  const { total, schedule } = results;
+  const slo = (results.thresholds ?? [])
+    .map(({ threshold }) => parseThreshold(threshold))
+    .filter((one) => typeof one !== 'string');
+  const thresholds = slo.map((one) => checkThreshold(results, one, slo, limits.search));
+  // The flaws behind the verdict are weighed below, and unwritten files do not change what was measured.
+  const unmet = concludeRun({ ...results, thresholds }).checks.filter(
+    ({ kind, required, outcome }) =>
+      required && outcome !== 'passed' && kind !== 'output' && kind !== 'verdict',
+  );
+  const reasons = unmet.map(({ name, reason }) => `${name}: ${reason}`);
+  const outcomes = unmet.map(({ outcome }) => outcome);
+  const excuses = slo.flatMap((one) => thresholdBlockers(results, one, limits.search));
+  // With random arrivals, a trial offers a little more or less than its rate.
+  const offered = schedule?.offeredPerSecond ?? rate;
+  const bound = servedShareMin * offered;
+  if (total.opsPerSecond < bound) {
+    const blockers = blockingFlaws(
+      results,
+      { metric: wholeRunMetric('rate'), is: 'bad', bound },
+      limits.search,
+    );
+    reasons.push(`only ${Math.round(total.opsPerSecond)} of ${Math.round(offered)} ops/s were served`);
+    outcomes.push(blockers.length === 0 ? 'failed' : 'inconclusive');
+    excuses.push(...blockers);
+  }
+  const outcome = combineOutcomes(['passed', ...outcomes]);
+  const generatorBound = outcome === 'inconclusive' && excuses.some(({ cause }) => cause === 'generator');
+  const latencies = total.inclusiveTimeMs ?? total.responseTimeMs;
+  const broken = results.verification?.broken ?? [];
+  return {
+    rate,
+    achieved: total.opsPerSecond,
+    passed: outcome === 'passed',
+    outcome,
+    ...(broken.length > 0 && { broken }),
+    reasons,
+    p50Ms: latencies?.p50 ?? null,
+    p99Ms: latencies?.p99 ?? null,
+    levels: slo.flatMap((one, index) => levelOf(one, thresholds[index]!)),
+    generatorBound,
+    generatorBusy: generatorBound && flawsOf(results, limits.search).some(isSaturation),
+    workersBusy: (schedule?.limitedShare ?? 0) > limitedShareMax,
+    folder,
+  };
+}
+
+function isSaturation({ code }: Flaw): boolean {
+  return code === 'generator-saturated';
+}
+
+/** The measured value of a latency bound; empty for bounds on rates and errors. */
+function levelOf({ metric, bound }: Threshold, { value }: ThresholdOutcome): Trial['levels'] {
+  return unitOf(metric.statistic) === 'ms' ? [{ metric: metric.name, valueMs: value, boundMs: bound }] : [];
+}

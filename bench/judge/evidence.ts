@@ -1,0 +1,152 @@
+// Decides what a run proves. Thresholds, searches, comparisons, sweeps and trends all apply one rule: a flaw
+// blocks a conclusion only if it could have produced that conclusion. A saturated generator, for example,
+// cannot support "the store is this slow", but it can support "the store is at least this fast".
+import type { Flaw, FlawEffect } from '../../results/flaws.js';
+import { isLatency } from '../../results/metrics.js';
+import type { Results } from '../../results/schema.js';
+import { groupOf, isHigherBetter, type Metric, metricValue } from '../statistics/metric.js';
+import { severityOf } from './flaw.js';
+import { isNoise, type Limits, limits } from './limits.js';
+import { flawsOf } from './run-flaws.js';
+
+/** A conclusion about one metric of one run. */
+export interface Claim {
+  readonly metric: Metric;
+  /** `good` claims that the store is at least as good as `bound`, and `bad` that it is at least as bad. */
+  readonly is: 'good' | 'bad';
+  /** The value that a flaw must be large enough to reach. Without it, any error in the right direction counts. */
+  readonly bound?: number | undefined;
+  /**
+   * True for the baseline of a comparison. A store's own failures never excuse it, but a baseline that failed
+   * is no standard to measure another store by.
+   */
+  readonly isReference?: boolean;
+}
+
+/** The rule itself. `value` is the measured value of the claim's metric. */
+export function couldProduce(flaw: Flaw, claim: Claim, value: number | undefined): boolean {
+  const { metric, bound } = claim;
+  if (flaw.operation !== undefined && ![null, flaw.operation].includes(metric.operation)) return false;
+  const isExcuse = flaw.cause === 'generator' || flaw.cause === 'machine';
+  if (claim.is === 'bad' && !claim.isReference && !isExcuse) return false;
+  const harmless = (claim.is === 'good') === isHigherBetter(metric) ? 'too-low' : 'too-high';
+  return flaw.effects.some(
+    (effect) =>
+      effect.metrics.includes(groupOf(metric)) &&
+      effect.direction !== harmless &&
+      (value === undefined || bound === undefined || canMove(effect, value, bound)),
+  );
+}
+
+function canMove({ upToFactor, upToMs }: FlawEffect, value: number, bound: number): boolean {
+  if (upToFactor === undefined && upToMs === undefined) return true;
+  return Math.max(value, bound) <= Math.min(value, bound) * (upToFactor ?? 1) + (upToMs ?? 0);
+}
+
+/** Returns the flaws of the run that could have produced the claim. The run supports the claim if there are none. */
+export function blockingFlaws(results: Results, claim: Claim, given: Limits): Flaw[] {
+  const { metric, bound } = claim;
+  const measured = (one: Metric): number | undefined => {
+    const value = metricValue(results, one);
+    return typeof value === 'number' ? value : undefined;
+  };
+  const flaws = flawsOf(results, given, metric).filter((flaw) => couldProduce(flaw, claim, measured(metric)));
+  if (claim.is === 'good' || claim.isReference || bound === undefined || !isLatency(metric.statistic))
+    return flaws;
+  // No latency is below the fastest operation, and no response time is below its service time.
+  if ((measured({ ...metric, time: 'service', statistic: 'min' }) ?? 0) > bound) return [];
+  const service: Metric = { ...metric, time: 'service' };
+  const isSlowAnyway =
+    (measured(service) ?? 0) > bound &&
+    !flaws.some((flaw) => couldProduce(flaw, { ...claim, metric: service }, measured(service)));
+  return isSlowAnyway ? [] : flaws;
+}
+
+/** A conclusion about one metric of a candidate, relative to a baseline. */
+export interface ComparisonClaim {
+  readonly metric: Metric;
+  readonly is: 'no worse' | 'better' | 'worse';
+  /** The typical values of both sides, and the relative regression that still counts as no worse. */
+  readonly sizes?: { readonly baseline: number; readonly candidate: number; readonly tolerance: number };
+}
+
+/** Describes a flaw of either side's runs that could have produced the claim, or returns undefined. */
+export function comparisonBlocker(
+  baseline: readonly Results[],
+  candidate: readonly Results[],
+  { metric, is, sizes }: ComparisonClaim,
+): string | undefined {
+  const allowed = 1 + (isHigherBetter(metric) ? -1 : 1) * (sizes?.tolerance ?? 0);
+  const [own, other] = is === 'worse' ? (['bad', 'good'] as const) : (['good', 'bad'] as const);
+  const isDifference = is !== 'no worse';
+  return (
+    sideBlocker(candidate, baseline, isDifference, {
+      metric,
+      is: own,
+      bound: sizes && sizes.baseline * allowed,
+    }) ??
+    sideBlocker(baseline, candidate, isDifference, {
+      metric,
+      is: other,
+      bound: sizes && sizes.candidate / allowed,
+      isReference: true,
+    })
+  );
+}
+
+function sideBlocker(
+  runs: readonly Results[],
+  otherRuns: readonly Results[],
+  isDifference: boolean,
+  claim: Claim,
+): string | undefined {
+  const found = runs.flatMap((run) => {
+    const byCode = new Map(blockingFlaws(run, claim, limits.comparison).map((flaw) => [flaw.code, flaw]));
+    return [...byCode.values()].map((flaw) => ({ flaw, run }));
+  });
+  const isRegression = isDifference && (claim.is === 'bad') !== (claim.isReference === true);
+  const blocker = found.find(({ flaw, run }) => {
+    const isOfMost = 2 * found.filter((one) => one.flaw.code === flaw.code).length > runs.length;
+    // One run of a broken candidate is enough to withhold a pass. Any other flaw needs most runs to sway a result.
+    if (!isRegression && !claim.isReference && (flaw.cause === 'store' || flaw.cause === 'run')) return true;
+    if (!isOfMost) return false;
+    const isShared = otherRuns.some(
+      (other) =>
+        (isNoise(flaw) || other.config.driver === run.config.driver) &&
+        flawsOf(other, limits.comparison, claim.metric).some(({ code }) => code === flaw.code),
+    );
+    // A flaw that both sides have cannot create a difference. It can hide one, unless it is only noise.
+    return !(isShared && (isDifference || isNoise(flaw)));
+  });
+  return blocker && flawText(blocker.run, blocker.flaw);
+}
+
+/** Returns a flaw that makes the run unfit as a measurement of a working store, whatever the metric. */
+export function unusableFlaw(results: Results, given: Limits): Flaw | undefined {
+  return flawsOf(results, given).find((flaw) => severityOf(flaw) !== undefined);
+}
+
+/** Describes why a comparison or a trend cannot build on these runs, or returns undefined. */
+export function unusableReason(runs: readonly Results[]): string | undefined {
+  for (const run of runs) {
+    const flaw = unusableFlaw(run, limits.comparison);
+    if (flaw !== undefined) return flawText(run, flaw);
+  }
+  // A rare operation may be absent from one run, but not from all of them.
+  const names = new Set(runs.flatMap(({ operations }) => Object.keys(operations)));
+  const idle = [...names].find((name) => runs.every(({ operations }) => (operations[name]?.ok ?? 0) === 0));
+  return idle && `no ${idle} operation succeeded`;
+}
+
+export function isInvalid(results: Results): boolean {
+  return flawsOf(results, limits.comparison).some((flaw) => severityOf(flaw) === 'invalid');
+}
+
+/** Returns true if the run attempted operations and all of them failed. */
+export function isDead({ total }: Results): boolean {
+  return total.ok === 0 && total.failed > 0;
+}
+
+function flawText({ run }: Results, { problem }: Flaw): string {
+  return `in run ${run.id}, ${problem}`;
+}

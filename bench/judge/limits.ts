@@ -1,0 +1,48 @@
+// How much evidence each command asks for. The rule in evidence.ts is the same for all of them.
+import type { Flaw } from '../../results/flaws.js';
+
+export interface Limits {
+  /** Above this share of failures, the successful operations do not describe the requested load. */
+  readonly errorShareMax: number;
+  /** Latency metrics include timeouts, so they distort nothing. They do make a run unfit as a reference. */
+  readonly countsTimeouts: boolean;
+  /** Whether failures are no flaw in a run with faults, where they are part of the experiment. */
+  readonly expectsFaultErrors: boolean;
+  /** A percentile needs this many operations above it. */
+  readonly samplesBeyondMin: number;
+  /** Whether the totals are sound if one operation always misses while other reads hit. */
+  readonly allowsMissingOperation: boolean;
+  /** Returns true for a flaw that the command deals with in another way. */
+  ignores?(flaw: Flaw): boolean;
+}
+
+const threshold: Limits = {
+  errorShareMax: 0.01,
+  countsTimeouts: false,
+  expectsFaultErrors: false,
+  samplesBeyondMin: 1,
+  allowsMissingOperation: true,
+};
+
+const comparison: Limits = {
+  errorShareMax: 0.1,
+  countsTimeouts: true,
+  expectsFaultErrors: true,
+  samplesBeyondMin: 10,
+  allowsMissingOperation: false,
+};
+
+export const limits = {
+  threshold,
+  /** A search repeats its trials against noise, and reports the capacity for the given number of workers. */
+  search: { ...threshold, ignores: (flaw) => isNoise(flaw) || flaw.code === 'too-few-workers' },
+  /** Used by `compare` and `history`. */
+  comparison,
+  /** A sweep interleaves its stores, so noise reaches all of them and shows in the spread of the repeats. */
+  sweep: { ...comparison, countsTimeouts: false, allowsMissingOperation: true, ignores: isNoise },
+} as const satisfies Record<string, Limits>;
+
+/** Whether the flaw comes and goes between runs, so that repeats average it out. */
+export function isNoise({ cause }: Flaw): boolean {
+  return cause === 'machine' || cause === 'drift';
+}

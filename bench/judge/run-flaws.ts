@@ -1,0 +1,134 @@
+// Lists the flaws of a stored run: those of its verdict, and those that follow from its counts and depend on a
+// command's limits. This is the only place that reads the text of a verdict, for results that have no codes.
+import type { Flaw } from '../../results/flaws.js';
+import { counted, oneLine, percent, percentileShares } from '../../results/format.js';
+import { isLatency } from '../../results/metrics.js';
+import type { OperationStatistics, Results } from '../../results/schema.js';
+import { isLowerBound } from '../../results/unanswered.js';
+import { groupOf, type Metric, metricValue, sampleCount, wholeRunMetric } from '../statistics/metric.js';
+import { effect, flaw, latencies, performance, slowedDown } from './flaw.js';
+import { busyFlaws } from './judge-generator.js';
+import {
+  endedEarly,
+  endFlaws,
+  failingFlaws,
+  failureFlaws,
+  missFlaws,
+  missingShareMax,
+  noOperations,
+} from './judge-store.js';
+import type { Limits } from './limits.js';
+
+/** Returns the run's flaws, most serious first. With a metric, it adds the flaws of that metric's samples. */
+export function flawsOf(results: Results, limits: Limits, metric?: Metric): Flaw[] {
+  const flaws = [
+    ...(results.verdict.flaws ?? reconstructedFlaws(results)),
+    ...errorFlaws(results, limits, metric?.operation ?? null),
+    ...(metric === undefined ? [] : sampleFlaws(results, limits, metric)),
+  ];
+  const hitRatio = Number(metricValue(results, wholeRunMetric('hit_ratio')));
+  const allowsMisses = limits.allowsMissingOperation && !metric?.operation && hitRatio >= 1 - missingShareMax;
+  return flaws.filter((one) => !limits.ignores?.(one) && !(allowsMisses && one.code === 'reads-missed'));
+}
+
+/** Recovers the flaws of a run from before they were recorded. */
+function reconstructedFlaws(results: Results): Flaw[] {
+  const { run, total, operations, errors, config, verdict, generator } = results;
+  const input = { ...run, ...total, operations, errors, load: config };
+  const invalid = [
+    ...endFlaws(input),
+    ...(total.ok + total.failed === 0 ? [noOperations] : failureFlaws(input)),
+  ];
+  if (invalid.length > 0) return invalid;
+  const advice = 'Measure again';
+  const first = oneLine(verdict.reasons[0] ?? `the verdict is ${verdict.kind}`);
+  if (verdict.kind === 'INVALID') return [endedEarly(first, advice)];
+  const said = (pattern: RegExp): string[] =>
+    verdict.reasons.filter((text) => pattern.test(text)).slice(0, 1);
+  const outages = said(/no operation succeeded (?:after|for)|servers (?:were )?lost/i);
+  const busyShare = generator.loadThreadUtilization;
+  const busy = busyFlaws({
+    ...input,
+    busyShare,
+    workers: config.concurrentWorkers,
+    schedule: results.schedule ?? null,
+  });
+  const late =
+    verdict.kind === 'GENERATOR-BOUND' ? [first] : said(/started late|were late|generator was late/);
+  return [
+    ...outages.map((problem) =>
+      flaw('outage', { problem, advice, effects: [effect(performance, 'unknown')] }),
+    ),
+    ...failingFlaws(input),
+    ...missFlaws(input),
+    ...(busy.length > 0
+      ? busy
+      : late.map((problem) => flaw('generator-late', { problem, advice, effects: slowedDown() }))),
+  ];
+}
+
+/** A rare operation distorts the totals from this share of failures on, whatever the share of the whole run. */
+const operationErrorShareMax = 0.1;
+
+function errorFlaws(
+  { total, operations, faults, config }: Results,
+  limits: Limits,
+  judged: string | null,
+): Flaw[] {
+  if (limits.expectsFaultErrors && (faults ?? config.faults ?? []).length > 0) return [];
+  const shareOf = ({ ok, failed, failedTimeMs }: OperationStatistics): number =>
+    (failed - (limits.countsTimeouts ? 0 : (failedTimeMs?.timeout?.count ?? 0))) / (ok + failed);
+  const isTotalFine = !(shareOf(total) > limits.errorShareMax);
+  return Object.entries(operations).flatMap(([operation, own]) => {
+    const share = shareOf(own);
+    const isMinor = isTotalFine && operation !== judged && share <= operationErrorShareMax;
+    if (isMinor || !(share > limits.errorShareMax)) return [];
+    return flaw('errors', {
+      problem: `${percent(share)} of ${operation} operations failed`,
+      advice: 'Check the errors, or add a threshold on errors if they are acceptable',
+      operation,
+      effects: [
+        effect([...latencies, 'store-cpu'], 'unknown'),
+        // In a closed loop, a quick failure frees its worker for more operations.
+        config.mode === 'max'
+          ? effect(['throughput'], 'unknown', { upToFactor: 1 / Math.max(0.01, 1 - share) })
+          : effect(['throughput'], 'too-low'),
+      ],
+    });
+  });
+}
+
+/**
+ * A percentile is only a lower bound if enough operations went unanswered to reach its rank. The mean has no
+ * rank, so it is treated like p999. This keeps one stray timeout in a long run from invalidating the mean.
+ */
+const meanProxy = 'p999';
+
+function sampleFlaws(results: Results, limits: Limits, metric: Metric): Flaw[] {
+  const { name, operation, time, statistic } = metric;
+  const own = operation === null ? results.total : results.operations[operation];
+  if (own === undefined) return [];
+  if (own.ok + own.failed === 0) return [{ ...noOperations, problem: 'no operation ran' }];
+  if (!isLatency(statistic)) return [];
+  const flaws: Flaw[] = [];
+  if (isLowerBound(own, { time, statistic: statistic === 'mean' ? meanProxy : statistic }))
+    flaws.push(
+      flaw('lower-bound', {
+        problem: `operations that timed out or never started reach into ${name}, so its true value is unknown`,
+        advice: 'Use a longer --timeout or a lower rate',
+        effects: [effect([groupOf(metric)], 'too-low')],
+      }),
+    );
+  const quantile = (percentileShares as Partial<Record<string, number>>)[statistic];
+  const needed = quantile === undefined ? 0 : Math.round(limits.samplesBeyondMin / (1 - quantile));
+  const count = sampleCount(results, metric);
+  if (count < needed)
+    flaws.push(
+      flaw('too-few-samples', {
+        problem: `${name} needs at least ${counted(needed, 'operation')}, and has ${count}`,
+        advice: 'Use a longer run',
+        effects: [effect([groupOf(metric)], 'unknown')],
+      }),
+    );
+  return flaws;
+}

@@ -1,0 +1,39 @@
+// A flaw of a run as data: what went wrong, which metrics it distorts, and in which direction. Commands decide
+// from these fields and never from the text. The rule that they apply is in bench/judge/evidence.ts.
+import * as z from 'zod';
+
+/** Metrics that a flaw distorts together. results/metrics.ts assigns each statistic to a group. */
+export type MetricGroup =
+  | 'throughput'
+  | 'response-time'
+  | 'service-time'
+  | 'errors'
+  | 'hit-ratio'
+  | 'store-cpu'
+  | 'store-size'
+  | 'failover';
+
+const effectSchema = z.object({
+  /** Metric groups. They are plain strings here, so that a file with a newer group still opens. */
+  metrics: z.array(z.string()),
+  /** How the measured value differs from the value that a flawless run would have measured. */
+  direction: z.enum(['too-high', 'too-low', 'unknown']),
+  /** The largest plausible error, as a factor or in milliseconds. Without either, it can be of any size. */
+  upToFactor: z.number().optional(),
+  upToMs: z.number().optional(),
+});
+export type FlawEffect = z.infer<typeof effectSchema>;
+
+export const flawSchema = z.object({
+  /** A stable name, such as `generator-saturated`. docs/guides/troubleshooting.md lists them. */
+  code: z.string(),
+  /** `run` means that the run was not the planned one, and `drift` that its performance changed over time. */
+  cause: z.enum(['store', 'run', 'generator', 'machine', 'drift']),
+  /** What is wrong, starting in lower case, and what to do about it. Neither has a final period. */
+  problem: z.string(),
+  advice: z.string(),
+  /** If set, only the metrics of this operation and those of the whole run are affected. */
+  operation: z.string().optional(),
+  effects: z.array(effectSchema),
+});
+export type Flaw = z.infer<typeof flawSchema>;

@@ -1,0 +1,112 @@
+// The table of statistics. Thresholds, comparisons, searches, sweeps and their help texts all derive their lists
+// from it. To add a statistic, add a row here; the compiler then asks for its value in bench/statistics/metric.ts.
+import type { MetricGroup } from './flaws.js';
+
+export type MetricUnit = 'ops/s' | 'share' | 'ms' | 'us/op' | 'bytes' | 'bytes/s';
+
+interface Statistic {
+  readonly unit: MetricUnit;
+  readonly better: 'higher' | 'lower';
+  /** Decides which flaws affect the statistic. A latency is in `service-time` when that time is selected. */
+  readonly group: MetricGroup;
+  /** True if the statistic exists only for the whole run, and not for each operation. */
+  readonly isOfRun?: true;
+  /** Set if a sweep estimates, ranks and draws the statistic. */
+  readonly sweep?: SweepColumn;
+}
+
+interface SweepColumn {
+  /** The name in sweep.json. */
+  readonly name: string;
+  readonly title: string;
+  /** The heading of the table column. */
+  readonly heading: string;
+  /** The file name of the chart, without the extension. */
+  readonly file: string;
+  /** True if the sweep shows one minus the statistic. */
+  readonly isComplement?: true;
+}
+
+const latency = { unit: 'ms', better: 'lower', group: 'response-time' } as const;
+
+const table = {
+  rate: {
+    unit: 'ops/s',
+    better: 'higher',
+    group: 'throughput',
+    sweep: { name: 'ops_per_second', title: 'Throughput', heading: 'throughput', file: 'throughput' },
+  },
+  errors: { unit: 'share', better: 'lower', group: 'errors' },
+  min: latency,
+  mean: latency,
+  p50: { ...latency, sweep: { name: 'p50_ms', title: 'Median latency', heading: 'p50', file: 'p50' } },
+  p95: latency,
+  p99: { ...latency, sweep: { name: 'p99_ms', title: 'p99 latency', heading: 'p99', file: 'p99' } },
+  p999: latency,
+  p9999: latency,
+  max: latency,
+  hit_ratio: {
+    unit: 'share',
+    better: 'higher',
+    group: 'hit-ratio',
+    sweep: {
+      name: 'miss_ratio',
+      title: 'Miss ratio',
+      heading: 'misses',
+      file: 'miss_ratio',
+      isComplement: true,
+    },
+  },
+  bytes_per_second: { unit: 'bytes/s', better: 'higher', group: 'throughput', isOfRun: true },
+  store_cpu_us_per_op: {
+    unit: 'us/op',
+    better: 'lower',
+    group: 'store-cpu',
+    isOfRun: true,
+    sweep: {
+      name: 'store_cpu_us_per_op',
+      title: 'Store CPU time per operation',
+      heading: 'CPU/op',
+      file: 'store_cpu',
+    },
+  },
+  store_bytes_per_key: {
+    unit: 'bytes',
+    better: 'lower',
+    group: 'store-size',
+    isOfRun: true,
+    sweep: {
+      name: 'store_bytes_per_key',
+      title: 'Bytes per key',
+      heading: 'bytes/key',
+      file: 'memory_per_key',
+    },
+  },
+} as const satisfies Record<string, Statistic>;
+
+type Table = typeof table;
+export type StatisticName = keyof Table;
+export type LatencyName = {
+  [Name in StatisticName]: Table[Name]['group'] extends 'response-time' ? Name : never;
+}[StatisticName];
+
+export const statistics: Readonly<Record<StatisticName, Statistic>> = table;
+export const statisticNames = Object.keys(table) as StatisticName[];
+
+export type SweepMetric = Extract<Table[StatisticName], { sweep: object }>['sweep']['name'];
+
+/** A statistic as a sweep shows it. `better` already allows for `isComplement`. */
+type SweepRow = SweepColumn & Pick<Statistic, 'unit' | 'better'> & { readonly statistic: StatisticName };
+
+export const sweepMetrics = Object.fromEntries(
+  statisticNames.flatMap((statistic) => {
+    const { sweep, unit, better } = statistics[statistic];
+    if (sweep === undefined) return [];
+    const opposite = better === 'higher' ? 'lower' : 'higher';
+    return [[sweep.name, { ...sweep, statistic, unit, better: sweep.isComplement ? opposite : better }]];
+  }),
+) as Readonly<Record<SweepMetric, SweepRow>>;
+
+export function isLatency(statistic: StatisticName): statistic is LatencyName {
+  return statistics[statistic].group === 'response-time';
+}
