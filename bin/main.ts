@@ -8,7 +8,7 @@ import { redactUrlsIn } from '../bench/config/store-url.js';
 import { ExitCode } from '../platform/exit-codes.js';
 import { RkvError } from '../platform/rkv-error.js';
 import { postponeMemoryReducer, withSmallYoungGeneration } from '../platform/v8-flags.js';
-import { coloursFor } from '../results/text/formats.js';
+import { coloursFor } from '../results/text/colours.js';
 import { type CommandLoaders, commandGroups } from './command-groups.js';
 import { describeUnknown } from './unknown-arguments.js';
 

@@ -1,6 +1,8 @@
 // Builds the chart axes and their Vega-Lite encodings: logarithmic for latency, linear from zero for counts,
 // and elapsed time. Each axis extends beyond its data, so nothing is clipped.
+
 import type { Annotation } from '../results/schema.js';
+import { formatLatencyMs } from '../results/text/formats.js';
 import { axisTicks, type PositionEncoding } from './chart-layer.js';
 import type { FrameArea } from './framed-chart.js';
 import { inkColors } from './theme.js';
@@ -87,16 +89,9 @@ function round(value: number): number {
   return Number(value.toPrecision(12));
 }
 
-/** Formats a latency, for example as `850 µs`, `1.5 ms` or `20 s`. */
+/** Formats a latency of a chart, whose resolution is one microsecond. */
 export function formatLatency(us: number): string {
-  if (us < 1) return '< 1 µs';
-  if (us < 1_000) return `${trim(us)} µs`;
-  if (us < 1_000_000) return `${trim(us / 1_000)} ms`;
-  return `${trim(us / 1_000_000)} s`;
-}
-
-function trim(value: number): string {
-  return Number(value.toPrecision(3)).toLocaleString('en-US');
+  return us < 1 ? '< 1 µs' : formatLatencyMs(us / 1000);
 }
 
 /** Returns the vertical axis for `field`, which holds microseconds. */

@@ -114,7 +114,7 @@ async function runAndReport(
     history: given.history,
     onMeasured: ({ results, folder }) => {
       reported = results.unwritten ?? [];
-      if (!given.json) console.log(renderReport(results, folder));
+      if (!given.json) console.log(renderReport(results, folder, { verbose: given.verbose }));
       page?.activity('drawing');
     },
   });

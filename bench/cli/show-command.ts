@@ -14,18 +14,19 @@ interface ShowArguments {
   results: string;
   markdown?: boolean | undefined;
   json?: boolean | undefined;
+  verbose?: boolean | undefined;
 }
 
 export const showCommand: CommandModule<object, ShowArguments> = {
   command: 'show [run]',
   describe: 'Show a run that has been measured, also as Markdown for a pull request',
   builder: (yargs) => options(yargs) as unknown as Argv<ShowArguments>,
-  handler: async ({ run, results: base, markdown, json }) => {
+  handler: async ({ run, results: base, markdown, json, verbose }) => {
     const { folder, results } = await findRun(run, base);
     const conclusion = conclusionOf(results);
     if (json) console.log(JSON.stringify(results, null, 2));
     else if (markdown) console.log(runMarkdown(results));
-    else console.log(`${about(results)}\n${renderReport({ ...results, conclusion }, folder)}`);
+    else console.log(`${about(results)}\n${renderReport({ ...results, conclusion }, folder, { verbose })}`);
   },
 };
 
@@ -50,7 +51,8 @@ function options(yargs: Argv): Argv {
     })
     .option('markdown', { type: 'boolean', describe: 'Print Markdown' })
     .option('json', { type: 'boolean', describe: 'Print results.json' })
-    .conflicts('markdown', 'json')
+    .option('verbose', { type: 'boolean', describe: runFlags.verbose.help })
+    .conflicts('markdown', ['json', 'verbose'])
     .example(
       '$0 bench show nightly --markdown | gh pr comment --body-file -',
       'the newest run called nightly',

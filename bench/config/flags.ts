@@ -442,6 +442,7 @@ export const runFlags = {
     help: 'Show the run live in a browser, optionally on this port of 127.0.0.1 (default: a free port)',
   },
   quiet: { type: 'switch', key: null, group: 'results', help: 'Do not print progress', default: false },
+  verbose: { type: 'switch', key: null, group: 'results', help: 'Print the full report' },
   threshold: {
     type: 'list',
     key: 'thresholds',
@@ -487,7 +488,7 @@ export type BenchFlags = { [Name in SettingFlag]?: Given<Name> | undefined };
 export type RunArguments = BenchFlags & {
   [Name in CommandFlag as Table[Name] extends { default: boolean } ? Name : never]: boolean;
 } & {
-  [Name in CommandFlag as Table[Name] extends { default: boolean } ? never : Name]?: string | undefined;
+  [Name in CommandFlag as Table[Name] extends { default: boolean } ? never : Name]?: Given<Name> | undefined;
 };
 
 type Setting<Name extends SettingFlag> = Table[Name] extends { key: infer Path } ? Path : Name;

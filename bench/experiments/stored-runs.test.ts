@@ -118,7 +118,7 @@ test('a run as Markdown begins with its name, two numbers and the verdict', () =
   const lines = runMarkdown(results).split('\n');
   expect(lines[0]).toBe('### `nightly`: 1,234 ops/s, VALID');
   expect(lines).toContain('see \\*this\\*, @<!-- -->you');
-  expect(lines).toContain('| operation | ok | failed | ops/s | p50 | p99 | p99.9 | max |');
+  expect(lines).toContainEqual(expect.stringMatching(/^\| operation \| ok .* p99 \| max \|$/));
   expect(lines.filter((line) => line.startsWith('| `get')).length).toBe(2);
 });
 
@@ -132,7 +132,7 @@ test('a percentile with too few samples shows its sample count everywhere', () =
   const responseTimeMs = { ...whole.total.responseTimeMs!, count: 22, p99: 1.5 };
   const few = { ...whole, total: { ...whole.total, ok: 1000, responseTimeMs } };
   const p99 = parseMetric('p99') as Metric;
-  expect(runMarkdown(few).split('\n')[0]).toContain('p99 1.50 ms of 22');
+  expect(runMarkdown(few).split('\n')[0]).toContain('p99 1.5 ms of 22');
   expect(metricText(few, p99)).toBe('1.5 ms of 22');
   expect(metricText(whole, p99)).not.toContain(' of ');
   expect(historyText(historyOf([few], p99, { name: 'a', confidence: 0.95 }), 1)).toContain('1.5 ms of 22');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { FaultReport } from '../../results/schema.js';
-import { faultLines } from '../../results/text/fault-text.js';
+import { faultLine } from '../../results/text/fault-text.js';
 import { explainsSilence, faultAnnotations } from './fault-report.js';
 import { faultReports } from './measure-faults.js';
 import { SliceTimeline } from './slice-timeline.js';
@@ -51,7 +51,7 @@ test('a killed server that is restarted is shown as down, then as starting', () 
     { kind: 'starting', label: 'node2 starting', fromSeconds: 7, toSeconds: 10.9 },
     { kind: 'recovery', label: 'recovered after 6.5 s', fromSeconds: 10.9, toSeconds: 11.5 },
   ]);
-  expect(faultLines([killed])[1]).toContain('down for 2.0 s, ready 3.9 s after its start');
+  expect(faultLine(killed)).toContain('down for 2.0 s, ready 3.9 s after its start');
 });
 
 test('faults added during the run are reported in chronological order', () => {

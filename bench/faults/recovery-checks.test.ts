@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { conclude } from '../../results/checks.js';
 import { recoveryChecks } from '../../results/recovery-checks.js';
-import { faultLines } from '../../results/text/fault-text.js';
+import { faultLine } from '../../results/text/fault-text.js';
 import { explainsSilence } from './fault-report.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { faultReports } from './measure-faults.js';
@@ -102,7 +102,7 @@ describe('a single fault', () => {
   ])('is inconclusive if it %s', (_, outcome, store, perSecond) => {
     const { reports, checks } = run([outcome], store, perSecond);
     expect(checks).toMatchObject([{ outcome: 'inconclusive', required: false }]);
-    expect(faultLines(reports)[1]).not.toContain('recovered');
+    expect(faultLine(reports[0]!)).not.toContain('recovered');
   });
 
   test.each([
@@ -112,7 +112,7 @@ describe('a single fault', () => {
   ])('makes the run inconclusive if it %s, unless it was unplanned', (_, outcome) => {
     const { reports, checks } = run([outcome], healthy);
     expect(conclude(checks)).toMatchObject({ outcome: 'inconclusive', exitCode: 5 });
-    expect(faultLines(reports)[1]).not.toMatch(/recovered|no errors/);
+    expect(faultLine(reports[0]!)).not.toMatch(/recovered|no errors/);
     expect(run([{ ...outcome, unplanned: true }], healthy).checks).toMatchObject([
       { outcome: 'inconclusive', required: false },
     ]);

@@ -1,7 +1,9 @@
 // Verdict rules about the store: it failed, was unavailable for a while, violated a guarantee, or lacked the
 // keys that were read.
+
 import type { Flaw } from '../../results/flaws.js';
 import { formatCount } from '../../results/text/formats.js';
+import { missAdvice } from '../../results/text/miss-advice.js';
 import { describeViolations } from '../verify/index.js';
 import { effect, everything, flaw, latencies, performance } from './flaw.js';
 import { errorText, type VerdictInput } from './verdict-input.js';
@@ -156,16 +158,6 @@ export function missFlaws({ operations, load }: Pick<VerdictInput, 'operations' 
       effects: [effect(performance, 'unknown')],
     }),
   );
-}
-
-/** Returns advice for an operation whose reads miss, without a final period. */
-export function missAdvice(name: string, load: VerdictInput['load']): string {
-  // A plain preload writes strings at {key}, but a custom command may read other keys, a hash or a table.
-  if (load?.operations.some((one) => one.name === name && one.command !== undefined))
-    return "Write the keys first, with --preload 'COMMAND', where the command writes what is read at {key}";
-  return load?.preload === undefined
-    ? 'Write the keys first, with --preload or a workload such as --workload ycsb-b'
-    : 'Check that --preload writes the keys that are read, and that the store keeps them';
 }
 
 /** If an operation never succeeds, the results describe a different load than the planned one. */

@@ -231,7 +231,7 @@ describe('the verdict', () => {
     [
       'all reads missed',
       { operations: { get: { ok: 600, missing: 600 }, put: { ok: 400, missing: 0 } } },
-      /^All 600 reads of get found nothing\. Write the keys first, with --preload .*ycsb-b$/,
+      /^All 600 reads of get found nothing\. Write the keys first, with --preload$/,
     ],
     [
       'all reads missed after a preload',

@@ -21,11 +21,14 @@ function idOf(title: string): string {
   return title.toLowerCase().replace(/[^a-z0-9]+/g, '-');
 }
 
-/** A column is right-aligned if every cell starts with a digit or a dash. */
-export function table(headings: readonly string[], rows: readonly (readonly string[])[]): Html {
-  const areNumbers = headings.map((_, column) =>
+/** By default, a column is right-aligned if every cell starts with a digit or a dash. */
+export function table(
+  headings: readonly string[],
+  rows: readonly (readonly string[])[],
+  areNumbers = headings.map((_, column) =>
     rows.every((row) => /^(?:[-+<]?\s?[\d–])/.test(row[column] ?? '')),
-  );
+  ),
+): Html {
   const classOf = (column: number): string => (areNumbers[column] === true ? 'number' : '');
   const head = headings.map((text, column) => html`<th scope="col" class="${classOf(column)}">${text}</th>`);
   const body = rows.map(

@@ -1,9 +1,8 @@
 // Small charts of the resource usage of the store, the machine and the generator. They are the first thing to
 // check when a store looks slow.
 import type { MachineCurve } from '../../results/read-measurements.js';
-import { formatLatency } from '../axes.js';
+import { formatBytes, formatCount, formatLatencyMs } from '../../results/text/formats.js';
 import { type Html, html, nothing, section } from './html.js';
-import { count } from './sections.js';
 
 interface Panel {
   readonly title: string;
@@ -15,12 +14,11 @@ interface Panel {
 }
 
 const cores = (value: number): string => `${Number(value.toPrecision(2))}`;
-const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
 
 const panels: readonly Panel[] = [
   { title: 'Store CPU (cores)', source: 'store', metric: 'cpu', least: 0.1, format: cores },
-  { title: 'Store memory', source: 'store', metric: 'rss', least: 2 ** 20, format: mebibytes },
-  { title: 'Keys in the store', source: 'store', metric: 'keys', least: 1, format: count },
+  { title: 'Store memory', source: 'store', metric: 'rss', least: 2 ** 20, format: formatBytes },
+  { title: 'Keys in the store', source: 'store', metric: 'keys', least: 1, format: formatCount },
   {
     title: 'Machine CPU usage',
     source: 'machine',
@@ -40,21 +38,21 @@ const panels: readonly Panel[] = [
     source: 'generator',
     metric: 'rss',
     least: 2 ** 20,
-    format: mebibytes,
+    format: formatBytes,
   },
   {
     title: 'Garbage collection, per window',
     source: 'load-thread',
     metric: 'gc_time',
     least: 0.1,
-    format: (ms) => formatLatency(ms * 1000),
+    format: formatLatencyMs,
   },
   {
     title: 'Longest event loop delay',
     source: 'load-thread',
     metric: 'event_loop_delay_max',
     least: 1,
-    format: (ms) => formatLatency(ms * 1000),
+    format: formatLatencyMs,
   },
 ];
 

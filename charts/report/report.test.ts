@@ -119,15 +119,15 @@ describe('report.html', () => {
       '>failed<',
       'p99.99',
       ...[
-        'Broken: no-lost-writes',
+        '<dt>Broken</dt><dd>no-lost-writes',
         '1,234',
         '812 ms',
         'kill node2',
-        'workload hash',
+        'Random numbers',
         'Machine and generator',
         'read-your-writes',
       ],
-      'may have had an effect',
+      'effect unknown',
       'Configuration',
       'uniform_int',
     ])
@@ -170,16 +170,16 @@ describe('report.html', () => {
     };
     const page = bare({ ...fullResults(), store });
     const pairs = {
-      version: '9.1.0',
-      'memory limit': '64 MiB',
+      Label: 'cache',
+      'Memory limit': '64 MiB',
       'CPU usage': '0.25 cores',
-      evictions: '0',
-      'resident memory at the end': '3 MiB',
+      Evictions: '0',
+      'Resident memory at the end': '3 MiB',
     };
     for (const [name, value] of Object.entries(pairs))
       expect(page).toContain(`<dt>${name}</dt><dd>${value}</dd>`);
     expect(page).toContain('<dt>CPU time per operation</dt>');
-    expect(page).not.toContain('keys at the end');
+    expect(page).not.toContain('Keys at the end');
     expect(page).not.toContain(nasty);
     expect(bare(fullResults())).not.toContain('id="store"');
   });

@@ -5,28 +5,15 @@ import { createHash } from 'node:crypto';
 import type { HistogramWindow } from '../../results/histogram-windows.js';
 import type { MachineCurve } from '../../results/read-measurements.js';
 import type { RunTables } from '../../results/read-run.js';
+import { describeReport } from '../../results/text/run-report.js';
 import { describeRun } from '../describe-run.js';
 import { packRun } from '../page/packed-run.js';
+import { storeCosts } from '../store-costs.js';
 import { storedPageRun } from '../stored-page-run.js';
 import { type Figure, inlineFigure } from './figures.js';
 import { type Html, html, nothing, section } from './html.js';
 import { machineCurvesSection } from './machine-curves.js';
-import {
-  annotationsSection,
-  checksSection,
-  clusterSection,
-  configurationSection,
-  errorsSection,
-  faultsSection,
-  machineSection,
-  operationsSection,
-  scheduleSection,
-  summarySection,
-  verdictSection,
-  verificationSection,
-  violationsSection,
-} from './sections.js';
-import { storeSection } from './store-section.js';
+import { fullConfiguration, sectionHtml, summarySection, violationsSection } from './sections.js';
 
 export interface ReportContent {
   run: RunTables;
@@ -55,20 +42,13 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
   let number = 0;
   const figure = (one: Figure): Html => inlineFigure(one, number++);
   const endSeconds = run.summary.at(-1)?.elapsedSeconds ?? 1;
-  const of = (write: (of: NonNullable<RunTables['results']>) => Html): Html =>
-    results === null ? nothing : write(results);
+  const report = results && describeReport(results, { costs: storeCosts(results) });
+  const measured = report
+    ? [report.verdict, report.operations, report.errors, report.load, ...report.findings]
+    : [];
   const sections = [
     section('Over time', html`<div id="panels">${figures.run.map(figure)}</div>`),
-    of(verdictSection),
-    of(checksSection),
-    of(operationsSection),
-    of(storeSection),
-    of(scheduleSection),
-    of(errorsSection),
-    annotationsSection(run),
-    of(faultsSection),
-    of(clusterSection),
-    of(verificationSection),
+    ...measured.map((one) => sectionHtml(one)),
     figures.proofs?.length ? section('First violations', html`${figures.proofs.map(figure)}`) : nothing,
     violationsSection(run),
     ...figures.operations.map((one) =>
@@ -78,8 +58,8 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
       ? html`<p>Charts of the busiest ${figures.operations.length} of ${run.operations.length} operations. <code>rkv charts --all</code> draws the others too.</p>`
       : nothing,
     machineCurvesSection(curves, endSeconds),
-    of(configurationSection),
-    of(machineSection),
+    ...(report ? [...report.setup, report.output] : []).map((one) => sectionHtml(one)),
+    report ? sectionHtml(report.configuration, fullConfiguration(results)) : nothing,
     filesSection(run),
   ];
   const { data, script } = scripts(run, histograms, assets);
@@ -100,7 +80,7 @@ ${contents(sections)}
 <header>
 <h1>${title}</h1>
 <p class="load">${describeRun(results)?.line ?? 'results.json is missing, so only the CSV tables are shown'}</p>
-${of(summarySection)}
+${report ? summarySection(results, report) : nothing}
 </header>
 ${sections}
 <footer>Made by rkv from the files of the run folder; every number is in results.json and the CSV files beside it.</footer>

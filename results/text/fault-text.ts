@@ -9,13 +9,6 @@ import { outageCell, outagePhrase, secondsText } from './outage-text.js';
 /** The definitions that a report prints with its faults. */
 export const faultRules = `In an outage, operations fail or get no reply for ${stallMs / 1000} s; in a full one, none succeeds. Recovered means throughput within 10% and error rate no higher than in the 3 s before, until 2 s after the fault ends.`;
 
-export function faultLines(faults: readonly FaultReport[] = []): string[] {
-  return faults.length === 0 ? [] : ['Faults:', ...faults.map(lineOf)];
-}
-
-/** More faults than this are easier to read as `faultTable` than in full detail. */
-export const detailedFaultsMax = 4;
-
 /** Returns a header and one short row per fault. */
 export function faultTable(faults: readonly FaultReport[]): string[][] {
   const rows = faults.map((fault) => {
@@ -46,7 +39,7 @@ export function faultTableNotes(faults: readonly FaultReport[]): string[] {
     : [];
 }
 
-function lineOf(fault: FaultReport): string {
+export function faultLine(fault: FaultReport): string {
   const { label, state, message, fromSeconds, toSeconds, undoneFromSeconds, kind, effect } = fault;
   const { outcome, reason } = recoveryOf(fault);
   const parts: string[] = [];
@@ -59,7 +52,7 @@ function lineOf(fault: FaultReport): string {
   // "No errors" would suggest that the store survived a fault that never took place.
   if (effect !== null && (state !== 'failed' || effect.errors > 0)) parts.push(...effectTexts(effect));
   if (state !== 'failed') parts.push(outcome === 'inconclusive' ? `inconclusive: ${reason}` : reason);
-  return `  ${fromSeconds.toFixed(1)} s  ${label}: ${parts.join('; ')}`;
+  return `${fromSeconds.toFixed(1)} s  ${label}: ${parts.join('; ')}`;
 }
 
 function effectTexts(effect: NonNullable<FaultReport['effect']>): string[] {

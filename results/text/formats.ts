@@ -1,5 +1,4 @@
-// Formats durations, numbers, colors and sparklines, independently of the locale.
-import pc from 'picocolors';
+// Formats durations, latencies, sizes and sparklines, independently of the locale. Each unit has one formatter.
 
 /** Formats 61500 as "1m 1.5s". */
 export function formatDurationMs(durationMs: number): string {
@@ -32,22 +31,16 @@ export function formatPercentileMs(ms: number): string {
   return ms <= 0.001 ? '≤1 µs' : formatLatencyMs(ms);
 }
 
+const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+/** Formats with three significant digits: 1536 is "1.5 KiB". */
 export function formatBytes(bytes: number): string {
-  return bytes < 2 ** 30 ? `${Math.round(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(2)} GiB`;
+  const power = Math.min(byteUnits.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${threeFigures(bytes / 1024 ** power)} ${byteUnits[power]}`;
 }
 
 function threeFigures(value: number): string {
-  if (value >= 99.95) return value.toFixed(0);
-  return value >= 9.995 ? value.toFixed(1) : value.toFixed(2);
-}
-
-type Colours = ReturnType<typeof pc.createColors>;
-
-/** Enables colors on a terminal, or when FORCE_COLOR is set. */
-export function coloursFor(stream: { isTTY?: boolean }): Colours {
-  const { NO_COLOR = '', FORCE_COLOR = '', TERM } = process.env;
-  const isWanted = FORCE_COLOR !== '' || (stream.isTTY === true && TERM !== 'dumb');
-  return pc.createColors(NO_COLOR === '' && isWanted);
+  return value >= 999.5 ? formatCount(value) : String(Number(value.toPrecision(3)));
 }
 
 const bars = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];

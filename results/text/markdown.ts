@@ -1,10 +1,17 @@
 // Markdown helpers that escape text from users and stores.
 
-/** The first row is the header. All columns except the first are right-aligned. */
-export function markdownTable([heading = [], ...rows]: readonly (readonly string[])[]): string[] {
+/** The first row is the header. Columns listed in `left` are left-aligned, and the others right-aligned. */
+export function markdownTable(
+  [heading = [], ...rows]: readonly (readonly string[])[],
+  left: readonly number[] = [0],
+): string[] {
   const line = (cells: readonly string[]): string =>
     `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
-  return [line(heading), line(heading.map((_, column) => (column === 0 ? ':--' : '--:'))), ...rows.map(line)];
+  return [
+    line(heading),
+    line(heading.map((_, column) => (left.includes(column) ? ':--' : '--:'))),
+    ...rows.map(line),
+  ];
 }
 
 /** Escapes markup and @-mentions. */

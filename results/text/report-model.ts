@@ -1,9 +1,95 @@
-// The parts that a report is made of.
+// The parts that a report is made of. A description decides what is said, and what is a detail. The terminal,
+// Markdown and HTML only lay it out, so none of them can leave out something that the others show.
 
-export interface Fact {
+export interface Marks {
+  readonly isBad?: boolean;
+  readonly isWarning?: boolean;
+  /** Marks what a reader looks for first. */
+  readonly isMain?: boolean;
+  /** Only the full report shows a detail. Anything that changes the meaning of a number is not a detail. */
+  readonly isDetail?: boolean;
+}
+
+export interface Fact extends Marks {
   readonly name: string;
   readonly text: string;
-  readonly isBad?: boolean;
-  /** Marks the facts that a reader looks for first. */
-  readonly isMain?: boolean;
+  /** The text is a path or a command, which must stay on one line so that it can be copied. */
+  readonly isVerbatim?: boolean;
+}
+
+export interface Note extends Marks {
+  readonly note: string;
+  /** A sentence that only the full report appends. */
+  readonly more?: string;
+  /** The note belongs to the part before it. */
+  readonly isIndented?: boolean;
+}
+
+export interface Column extends Marks {
+  readonly heading: string;
+  /** `name` is a name that the user chose. The default is `number`. */
+  readonly kind?: 'number' | 'text' | 'name';
+  /** A narrow terminal leaves out the columns that have a rank, starting with the lowest. */
+  readonly dropRank?: number;
+}
+
+export interface Row extends Marks {
+  readonly cells: readonly string[];
+  /** The row as a sentence, for tables whose cells are too long for a terminal's columns. */
+  readonly line?: string;
+}
+
+export interface Table extends Marks {
+  readonly title?: string;
+  readonly columns: readonly Column[];
+  readonly rows: readonly Row[];
+}
+
+export type Part = Fact | Note | Table;
+
+export interface Section {
+  readonly title: string;
+  readonly parts: readonly Part[];
+}
+
+/** The cell of a value that was not measured. */
+export const noValue = '–';
+
+/** Returns the parts of the full report, or those of the brief one, which has no details. */
+export function partsOf({ parts }: Section, length: 'brief' | 'full'): Part[] {
+  const isShown = ({ isDetail }: Marks): boolean => length === 'full' || !isDetail;
+  return parts.filter(isShown).flatMap((part): Part[] => {
+    if ('note' in part)
+      return [length === 'full' && part.more ? { ...part, note: `${part.note}. ${part.more}` } : part];
+    if (!('rows' in part)) return [part];
+    const rows = part.rows.filter(isShown);
+    return rows.length === 0 ? [] : [withColumns({ ...part, rows }, isShown)];
+  });
+}
+
+export function withColumns(table: Table, isKept: (column: Column) => boolean): Table {
+  const rows = table.rows.map((row) => ({
+    ...row,
+    cells: row.cells.filter((_, index) => isKept(table.columns[index]!)),
+  }));
+  return { ...table, columns: table.columns.filter(isKept), rows };
+}
+
+/** Builds a table from one function per column. */
+export function tableOf<Item>(
+  items: readonly Item[],
+  columns: readonly (Column & { cell(item: NoInfer<Item>): string })[],
+  rowOf: (item: NoInfer<Item>) => Omit<Row, 'cells'> = () => ({}),
+): Table {
+  return {
+    columns: columns.map(({ cell: _, ...column }) => column),
+    rows: items.map((item) => ({ ...rowOf(item), cells: columns.map(({ cell }) => cell(item)) })),
+  };
+}
+
+/** Returns facts that only the full report shows. A value that was not measured is left out, never shown as zero. */
+export function details(
+  pairs: readonly (readonly [name: string, text: string | null | undefined])[],
+): Fact[] {
+  return pairs.flatMap(([name, text]) => (text == null ? [] : [{ name, text, isDetail: true }]));
 }

@@ -3,12 +3,12 @@ import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { redactedMarker } from '../../../platform/redact.js';
 import { oneLine } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
+import { endpointFlags } from '../../../results/text/output-section.js';
 import { type BenchFlags, type FlagName, flagText } from '../../config/flags.js';
 import { recordedSettings } from '../../config/recorded-settings.js';
 import { type ReplayTarget, replayTarget } from '../../config/replayed-input.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { keptOptions } from '../../config/secret-options.js';
-import { endpointFlags } from '../../report/terminal/console-report.js';
 
 /** Returns the run's settings. `load` has its operations and their timing, which a recording supplies itself. */
 export function replayedSettings(

@@ -2,7 +2,7 @@
 import type { Check } from '../../../results/checks.js';
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
 import { counted, percent } from '../../../results/format.js';
-import { coloursFor } from '../../../results/text/formats.js';
+import { coloursFor } from '../../../results/text/colours.js';
 import { headlineLine } from '../../report/terminal/check-lines.js';
 import { plainText, textTable } from '../../report/terminal/text-table.js';
 import { formatMetric, type Metric, parseMetric } from '../../statistics/index.js';

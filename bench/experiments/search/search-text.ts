@@ -1,6 +1,6 @@
 // Formats a search's result: latency by rate, and the highest rate that meets the SLO.
 
-import { coloursFor } from '../../../results/text/formats.js';
+import { coloursFor } from '../../../results/text/colours.js';
 import { headlineLine } from '../../report/terminal/check-lines.js';
 import { formatMetric } from '../../statistics/index.js';
 import type { ConcludedSearch } from './run-search.js';

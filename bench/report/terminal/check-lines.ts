@@ -1,14 +1,17 @@
 // Prints a conclusion and its checks on a terminal.
 import { type Check, type Conclusion, outcomeLabel } from '../../../results/checks.js';
 import { oneLine } from '../../../results/format.js';
-import { coloursFor } from '../../../results/text/formats.js';
+import { coloursFor } from '../../../results/text/colours.js';
+import { wrapped } from './text-table.js';
 
 const pc = coloursFor(process.stdout);
 const colorOf = { passed: pc.green, failed: pc.red, inconclusive: pc.yellow } as const;
 
-export function headlineLine({ outcome, headline, checks }: Conclusion): string {
+export function headlineLine({ outcome, headline, checks }: Conclusion, columns?: number): string {
   const hasDoubts = outcome === 'passed' && checks.some((check) => check.outcome !== 'passed');
-  return pc.bold(colorOf[hasDoubts ? 'inconclusive' : outcome](oneLine(headline, 400)));
+  return pc.bold(
+    colorOf[hasDoubts ? 'inconclusive' : outcome](wrapped(oneLine(headline, 400), columns).join('\n')),
+  );
 }
 
 /** Returns one line per check, with its outcome, name and reason. */

@@ -2,8 +2,8 @@
 // latency distribution, and the bundled cluster's ring.
 import type { PageCluster } from '../../../charts/page/page-run.js';
 import { stepUs } from '../../../results/latency-steps.js';
+import { coloursFor } from '../../../results/text/colours.js';
 import {
-  coloursFor,
   countSparkline,
   formatCount,
   formatDurationMs,

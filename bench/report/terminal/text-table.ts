@@ -1,5 +1,5 @@
 // Helpers for printing tables and untrusted text on a terminal.
-import { coloursFor } from '../../../results/text/formats.js';
+import { coloursFor } from '../../../results/text/colours.js';
 
 /** The first row is the header. Columns listed in `left` are left-aligned, and the others right-aligned. */
 export function textTable(rows: readonly (readonly string[])[], left: readonly number[]): string[] {
@@ -13,6 +13,18 @@ export function textTable(rows: readonly (readonly string[])[], left: readonly n
       .trimEnd(),
   );
   return [coloursFor(process.stdout).dim(heading), ...lines];
+}
+
+/** Breaks a line at spaces so that it fits `columns`, and indents the continuations. A longer word is kept whole. */
+export function wrapped(line: string, columns = Number.POSITIVE_INFINITY): string[] {
+  const [first = '', ...words] = line.match(/ *[^ ]+/g) ?? [];
+  const indent = ' '.repeat(first.length - first.trimStart().length + 2);
+  const lines = [first];
+  for (const word of words) {
+    if (lines.at(-1)!.length + word.length <= columns) lines[lines.length - 1] += word;
+    else lines.push(indent + word.trimStart());
+  }
+  return lines;
 }
 
 /** Puts a user's text on one line and removes terminal control characters. */

@@ -1,0 +1,101 @@
+// The sections of a run's report on its faults, its phases and the cluster.
+import { recoveryOf } from '../recovery-checks.js';
+import type { FaultReport, Results } from '../schema.js';
+import { faultLine, faultRules, faultTable, faultTableNotes } from './fault-text.js';
+import { formatCount, formatLatencyMs } from './formats.js';
+import { outageValue } from './outage-text.js';
+import { noValue, type Part, type Section, type Table, tableOf } from './report-model.js';
+
+/** More faults than this are easier to read as short rows than in full detail. */
+const detailedFaultsMax = 4;
+
+export function faultsSection({ faults = [] }: Results): Section {
+  if (faults.length === 0) return { title: 'Faults', parts: [] };
+  const rules = { note: faultRules, isIndented: true, isDetail: true };
+  if (faults.length <= detailedFaultsMax) return { title: 'Faults', parts: [measurements(faults), rules] };
+  const [headings = [], ...rows] = faultTable(faults);
+  const isText = (heading: string): boolean => ['fault', 'outage', 'recovery'].includes(heading);
+  const parts: Part[] = [
+    {
+      title: 'Faults',
+      columns: headings.map((heading) => ({ heading, kind: isText(heading) ? 'text' : 'number' })),
+      rows: rows.map((cells) => ({ cells })),
+    },
+    ...faultTableNotes(faults).map((note) => ({ note, isIndented: true })),
+    rules,
+    { ...measurements(faults), title: 'All measurements', isDetail: true },
+  ];
+  return { title: 'Faults', parts };
+}
+
+function measurements(faults: readonly FaultReport[]): Table {
+  const count = (value: number | null | undefined): string => (value == null ? noValue : formatCount(value));
+  const column = (heading: string, cell: (fault: FaultReport) => string) => ({ heading, cell });
+  const text = (heading: string, cell: (fault: FaultReport) => string) =>
+    ({ heading, kind: 'text', cell }) as const;
+  const hasTargets = faults.some(({ label, target }) => target.some((node) => !label.includes(node)));
+  const hasStates = faults.some(({ state, message }) => state !== 'done' || message !== null);
+  const stateText = ({ state, message }: FaultReport): string =>
+    message === null || state === 'failed' ? state : `${state}: ${message}`;
+  const columns = [
+    text('fault', ({ label }) => label),
+    ...(hasTargets ? [text('target', ({ target }) => target.join(' '))] : []),
+    ...(hasStates ? [text('state', stateText)] : []),
+    column('from', ({ fromSeconds }) => timeText(fromSeconds)),
+    column('to', ({ toSeconds }) => timeText(toSeconds)),
+    text('outage', ({ effect, state }) =>
+      effect?.outage === undefined || state === 'failed' ? noValue : outageValue(effect.outage),
+    ),
+    column('ops/s before', ({ effect }) => count(effect?.beforePerSecond)),
+    column('worst second', ({ effect }) => count(effect?.lowestPerSecond)),
+    column('errors', ({ effect }) => count(effect?.errors)),
+    column('first error after', ({ effect }) => timeText(effect?.firstErrorSeconds)),
+    column('worst latency', ({ effect }) =>
+      effect?.worstLatencyMs == null ? noValue : formatLatencyMs(effect.worstLatencyMs),
+    ),
+    text('recovery', (fault) => {
+      const { outcome, reason } = recoveryOf(fault);
+      return outcome === 'inconclusive' ? `cannot tell: ${reason}` : reason;
+    }),
+  ];
+  return tableOf(faults, columns, (fault) => ({ line: faultLine(fault) }));
+}
+
+export function phasesSection({ annotations, faults }: Results): Section {
+  // The section on faults has the times of the other annotations.
+  const phases = annotations.filter(
+    ({ kind }) => faults === undefined || kind === 'warm-up' || kind === 'cool-down',
+  );
+  const table = tableOf(phases, [
+    { heading: 'phase', kind: 'text', cell: ({ label }) => label },
+    { heading: 'from', cell: ({ fromSeconds }) => timeText(fromSeconds) },
+    { heading: 'to', cell: ({ toSeconds }) => timeText(toSeconds) },
+  ]);
+  return { title: 'Phases', parts: [{ ...table, isDetail: true }] };
+}
+
+export function clusterSection({ topology }: Results): Section {
+  const { nodes = [], roleChanges = [] } = topology ?? {};
+  const members = tableOf(nodes, [
+    { heading: 'node', kind: 'text', cell: ({ name }) => name },
+    { heading: 'address', kind: 'text', cell: ({ address }) => address },
+    { heading: 'role at the start', kind: 'text', cell: ({ role }) => role ?? 'unknown' },
+  ]);
+  const changes = tableOf(roleChanges, [
+    { heading: 'at', cell: ({ atSeconds }) => timeText(atSeconds) },
+    { heading: 'node', kind: 'text', cell: ({ node }) => node },
+    { heading: 'new role', kind: 'text', cell: ({ role }) => role },
+  ]);
+  const note =
+    'Each node reports its own role, so a leader that is cut off from the others may still claim to lead.';
+  const parts = [
+    members,
+    { ...changes, title: 'Role changes' },
+    ...(roleChanges.length > 0 ? [{ note }] : []),
+  ];
+  return { title: 'Cluster', parts: parts.map((part) => ({ ...part, isDetail: true })) };
+}
+
+function timeText(seconds: number | null | undefined): string {
+  return seconds == null ? noValue : `${seconds.toFixed(1)} s`;
+}

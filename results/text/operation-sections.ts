@@ -1,0 +1,198 @@
+// The sections of a run's report on its operations: their counts and latencies, their errors, and their schedule.
+import { counted, formatRate, isSupported, oneLine, type Percentile, percent } from '../format.js';
+import type { LatencyStatistics, OperationStatistics, Results } from '../schema.js';
+import { unansweredNotes } from '../unanswered.js';
+import { formatCount, formatLatencyMs, formatPercentileMs } from './formats.js';
+import { missAdvice } from './miss-advice.js';
+import {
+  type Column,
+  details,
+  type Note,
+  noValue,
+  type Part,
+  type Section,
+  type Table,
+  tableOf,
+} from './report-model.js';
+
+/** Above this share of misses, the report suggests preloading. */
+const missShareMax = 0.5;
+
+type Statistic = Percentile | 'min' | 'mean' | 'max';
+
+const latencyColumns: readonly (Column & { statistic: Statistic })[] = [
+  { heading: 'min', statistic: 'min', isDetail: true },
+  { heading: 'mean', statistic: 'mean', isDetail: true },
+  { heading: 'p50', statistic: 'p50' },
+  { heading: 'p95', statistic: 'p95', isDetail: true },
+  { heading: 'p99', statistic: 'p99' },
+  { heading: 'p99.9', statistic: 'p999', dropRank: 1 },
+  { heading: 'p99.99', statistic: 'p9999', isDetail: true },
+  { heading: 'max', statistic: 'max', dropRank: 2 },
+];
+
+interface Named extends OperationStatistics {
+  readonly name: string;
+}
+
+export function operationsSection(results: Results): Section {
+  const { operations, total, config } = results;
+  const own = Object.entries(operations).map(([name, statistics]) => ({ ...statistics, name }));
+  const named = own.length === 1 ? own : [...own, { ...total, name: 'all' }];
+  const service = tableOf(named, [nameColumn, ...latencies(named, (one) => one.serviceTimeMs)]);
+  return {
+    title: 'Operations',
+    parts: [
+      responseTable(named, total),
+      ...unansweredNotes(results).map((note) => ({ note, isWarning: true })),
+      ...own.flatMap(lookupNotes),
+      ...missNotes(results),
+      ...retryNotes(total),
+      ...(config.mode === 'rate'
+        ? [{ ...service, title: 'Service times (from sending the request)', isDetail: true }]
+        : []),
+      failedTable(own),
+    ],
+  };
+}
+
+const nameColumn = {
+  heading: 'operation',
+  kind: 'name',
+  cell: ({ name }: { name: string }) => name,
+} as const;
+
+function responseTable(named: readonly Named[], total: OperationStatistics): Table {
+  const count = (heading: 'ok' | 'missing' | 'mismatched' | 'failed') => ({
+    heading,
+    isDetail: heading !== 'ok' && !total[heading],
+    cell: (one: Named) => formatCount(one[heading] ?? 0),
+  });
+  return tableOf(named, [
+    nameColumn,
+    count('ok'),
+    count('missing'),
+    ...(total.mismatched ? [count('mismatched')] : []),
+    count('failed'),
+    { heading: 'ops/s', cell: ({ opsPerSecond }) => formatRate(opsPerSecond) },
+    ...latencies(named, (one) => one.responseTimeMs),
+  ]);
+}
+
+function failedTable(named: readonly Named[]): Table {
+  const failures = named.flatMap(({ name, failedTimeMs = {} }) =>
+    Object.entries(failedTimeMs).flatMap(([kind, times]) => (times === null ? [] : [{ name, kind, times }])),
+  );
+  const table = tableOf(failures, [
+    nameColumn,
+    { heading: 'ended as', kind: 'text', cell: ({ kind }) => kind },
+    { heading: 'count', cell: ({ times }) => formatCount(times.count) },
+    ...latencies(failures, ({ times }) => times),
+  ]);
+  return { ...table, title: 'Latencies of failed operations', isDetail: true };
+}
+
+/** Returns the latency columns. A percentile that too few operations support has no value. */
+function latencies<Item>(items: readonly Item[], timesOf: (item: Item) => LatencyStatistics | null) {
+  return latencyColumns.map(({ statistic, ...column }) => {
+    const cell = (item: Item): string => {
+      const times = timesOf(item);
+      if (times === null) return noValue;
+      if (statistic === 'min' || statistic === 'mean' || statistic === 'max')
+        return formatLatencyMs(times[statistic]);
+      return isSupported(statistic, times.count) ? formatPercentileMs(times[statistic]) : noValue;
+    };
+    const isEmptyTail = statistic === 'p999' && items.every((item) => cell(item) === noValue);
+    return { ...column, ...(isEmptyTail && { isDetail: true }), cell };
+  });
+}
+
+/** Formats a percentile, with the number of operations if there are too few to support it. */
+export function percentileText(times: LatencyStatistics, field: Percentile): string {
+  const of = isSupported(field, times.count) ? '' : ` (of ${counted(times.count, 'operation')})`;
+  return `${field} ${formatPercentileMs(times[field])}${of}`;
+}
+
+/**
+ * A miss and a hit cost the store different amounts of work. The table has the counts, so the brief report adds
+ * a note only if that is its one piece of advice.
+ */
+function missNotes({ operations, verdict, config }: Results): Note[] {
+  return Object.entries(operations)
+    .filter(([, { ok, missing }]) => missing > missShareMax * ok)
+    .filter(([name]) => !verdict.reasons.some((reason) => reason.includes(`reads of ${name} found nothing`)))
+    .map(([name, { ok, missing }], index) => ({
+      note: `${percent(missing / ok)} of the reads of ${name} found nothing. ${missAdvice(name, config)}`,
+      isWarning: true,
+      isDetail: index > 0 || verdict.reasons.length > 0,
+    }));
+}
+
+/** An operation that reads several keys counts as missing only if it found none of them. */
+function lookupNotes({ name, lookups, lookupMisses }: Named): Note[] {
+  if (!lookups || !lookupMisses) return [];
+  return [
+    {
+      note: `${name}: ${formatCount(lookupMisses)} of ${counted(lookups, 'key')} not found (${percent(lookupMisses / lookups)})`,
+    },
+  ];
+}
+
+function retryNotes({ retried = 0 }: OperationStatistics): Note[] {
+  if (retried === 0) return [];
+  return [
+    { note: `${counted(retried, 'attempt')} retried or redirected: in the latencies, but not in "failed"` },
+  ];
+}
+
+export function errorsSection({ errors }: Results): Section {
+  const effectOf = (isDefinite: boolean): string => (isDefinite ? 'no effect' : 'effect unknown');
+  const table = tableOf(
+    errors,
+    [
+      { heading: 'operation', kind: 'name', cell: ({ operation }) => operation },
+      { heading: 'reason', kind: 'name', cell: ({ code }) => oneLine(code) },
+      { heading: 'count', cell: ({ count }) => formatCount(count) },
+      { heading: 'effect', kind: 'text', cell: ({ definite }) => effectOf(definite) },
+      { heading: 'example', kind: 'text', cell: ({ example }) => oneLine(example, 1000) },
+    ],
+    ({ operation, code, definite, count, example }) => ({
+      line: `${operation} ${oneLine(code)}: ${formatCount(count)} (${effectOf(definite)}; ${oneLine(example)})`,
+    }),
+  );
+  return { title: 'Errors', parts: [table] };
+}
+
+/** Says what the latencies include, which depends on how the load was offered. */
+export function loadSection(results: Results): Section {
+  const { schedule } = results;
+  if (schedule == null) {
+    const text = 'latencies exclude queueing (coordinated omission); see --rate';
+    return { title: 'Load', parts: [{ name: 'Closed loop', text }] };
+  }
+  const { offeredPerSecond, achievedPerSecond, dropped, backlog, limitedShare } = schedule;
+  const text = [
+    `${formatRate(offeredPerSecond)} ops/s offered`,
+    ...(dropped > 0 ? [`${formatCount(dropped)} never started`] : []),
+    ...(backlog > 0 ? [`${formatCount(backlog)} still waiting at the end`] : []),
+  ].join(', ');
+  return {
+    title: 'Load',
+    parts: [
+      { name: 'Open loop', text: `${text}; latencies count from the scheduled start` },
+      ...ownShare(results),
+      ...details([
+        ['Achieved', `${formatRate(achievedPerSecond)} ops/s`],
+        ['Waiting for a worker', `${percent(limitedShare)} of the time`],
+      ]),
+    ],
+  };
+}
+
+/** Describes what rkv itself added to the latencies of an open loop. */
+function ownShare({ generator: { scheduleLagMs: lag } }: Results): Part[] {
+  if (lag === null) return [];
+  const p99 = isSupported('p99', lag.count) ? [`p99 ${formatPercentileMs(lag.p99)}`] : [];
+  const text = [`p50 ${formatPercentileMs(lag.p50)}`, ...p99, `max ${formatLatencyMs(lag.max)}`].join(', ');
+  return [{ name: "rkv's own lag", text }];
+}

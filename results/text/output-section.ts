@@ -1,0 +1,77 @@
+// The section of a run's report on what the run left behind: files, metrics sent elsewhere, and keys in the store.
+import { counted, oneLine } from '../format.js';
+import type { Results } from '../schema.js';
+import { formatCount } from './formats.js';
+import type { Fact, Note, Part, Section } from './report-model.js';
+
+export function outputSection(results: Results, folder: string | undefined): Section {
+  return {
+    title: 'Output',
+    parts: [
+      ...metricsNotes(results),
+      ...storeDataNotes(results),
+      ...unwrittenNotes(results.unwritten),
+      ...(folder === undefined ? [] : [...recordedParts(results, folder), verbatim('Files', folder)]),
+    ],
+  };
+}
+
+function verbatim(name: string, text: string): Fact {
+  return { name, text, isVerbatim: true };
+}
+
+/** Reports sinks that missed data, and metrics endpoints that could not be read completely. */
+function metricsNotes({ sinks = [], serverMetrics = [] }: Results): Note[] {
+  const ofSinks = sinks.flatMap(({ sink, failed, problem }) =>
+    problem === null ? [] : `Sink ${sink} failed ${counted(failed, 'time')}: ${oneLine(problem)}`,
+  );
+  const ofServers = serverMetrics.flatMap(({ url, series, leftOut, failed, problem }) => [
+    ...(leftOut > 0
+      ? [
+          `Metrics of ${url}: measurements.csv has the first ${formatCount(series)} series, and ${formatCount(leftOut)} were left out.`,
+        ]
+      : []),
+    ...(problem === null
+      ? []
+      : [`Metrics of ${url} could not be read ${counted(failed, 'time')}: ${oneLine(problem)}`]),
+  ]);
+  return [...ofSinks, ...ofServers].map((note) => ({ note, isWarning: true }));
+}
+
+/** Reports the result of the cleanup and teardown. */
+export function storeDataNotes({
+  cleanUp,
+  teardownProblem,
+}: Pick<Results, 'cleanUp' | 'teardownProblem'>): Note[] {
+  const notes =
+    teardownProblem === undefined ? [] : [{ note: `teardown: ${oneLine(teardownProblem)}`, isBad: true }];
+  if (cleanUp === undefined) return notes;
+  const { keyPrefix, deleted, problem } = cleanUp;
+  if (problem === null)
+    return [...notes, { note: `Deleted ${formatCount(deleted)} keys that begin with ${keyPrefix}` }];
+  const note = `Keys that begin with ${keyPrefix} are left in the store (${oneLine(problem)}); delete them manually`;
+  return [...notes, { note, isBad: true }];
+}
+
+export function unwrittenNotes(unwritten: Results['unwritten'] = []): Note[] {
+  return unwritten.map(({ file, reason }) => ({ note: `Incomplete file: ${file}: ${reason}`, isBad: true }));
+}
+
+function recordedParts(results: Results, folder: string): Part[] {
+  const { recorded } = results;
+  if (recorded === undefined) return [];
+  const what = `${recorded.isWhole ? '' : 'the first '}${counted(recorded.operations, 'operation')}`;
+  const command = `rkv bench replay ${shellWord(folder)} ${endpointFlags(results)}`.trim();
+  return [verbatim(`Recorded ${what}. To run them again`, command)];
+}
+
+/** Returns the flags that select a run's store. Empty if the store had no address or was the bundled cluster. */
+export function endpointFlags({ config, target, store }: Results): string {
+  if (store?.command !== undefined) return `--store ${shellWord(store.command.map(shellWord).join(' '))}`;
+  if (config.cluster !== undefined) return '';
+  return target.endpoints.map((endpoint) => `--endpoint ${endpoint}`).join(' ');
+}
+
+function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
+}

@@ -1,0 +1,124 @@
+// Describes the report of a run. The brief report says each thing once and gives at most one piece of advice.
+import { type Check, type Conclusion, conclude, notableChecks, outcomeLabel } from '../checks.js';
+import { oneLine } from '../format.js';
+import type { Results } from '../schema.js';
+import { describeFailover } from './describe-failover.js';
+import { clusterSection, faultsSection, phasesSection } from './fault-sections.js';
+import { errorsSection, loadSection, operationsSection } from './operation-sections.js';
+import { outputSection } from './output-section.js';
+import { details, type Fact, type Note, type Section, tableOf } from './report-model.js';
+import { configurationSection, machineSection, storeSection } from './setup-sections.js';
+import { verificationSection } from './verification-section.js';
+
+export interface RunReport {
+  /** Its headline leaves the verdict to the `verdict` section. Results of version 0.1 have no conclusion. */
+  readonly conclusion: Conclusion | undefined;
+  readonly verdict: Section;
+  readonly errors: Section;
+  readonly operations: Section;
+  /** The outage, the lost writes and the leaders. */
+  readonly failover: Section;
+  readonly load: Section;
+  /** The faults, the verification and the checks. */
+  readonly findings: readonly Section[];
+  /** What was measured, and on which machine. */
+  readonly setup: readonly Section[];
+  readonly configuration: Section;
+  readonly output: Section;
+}
+
+export interface ReportContext {
+  /** The run's folder, if the reader can use its path. */
+  readonly folder?: string;
+  /** The store's costs, from the code that also computes them for thresholds and sweeps. */
+  readonly costs?: readonly Fact[];
+}
+
+export function describeReport(results: Results, { folder, costs = [] }: ReportContext = {}): RunReport {
+  const conclusion = results.conclusion && {
+    ...results.conclusion,
+    headline: headlineOf(results.conclusion),
+  };
+  return {
+    conclusion,
+    verdict: verdictSection(results),
+    errors: errorsSection(results),
+    operations: operationsSection(results),
+    failover: { title: 'Failover', parts: describeFailover(results) },
+    load: loadSection(results),
+    findings: [
+      faultsSection(results),
+      verificationSection(results),
+      checksSection(results, conclusion?.headline ?? ''),
+    ],
+    setup: [
+      storeSection(results, costs),
+      clusterSection(results),
+      phasesSection(results),
+      machineSection(results),
+    ],
+    configuration: configurationSection(results),
+    output: outputSection(results, folder),
+  };
+}
+
+function headlineOf({ checks }: Conclusion): string {
+  const shown = checks.flatMap((check): Check[] => {
+    if (check.kind !== 'verdict') return [check];
+    if (!check.required) return [];
+    return [
+      check.outcome === 'passed' ? check : { ...check, name: '--strict', reason: 'needs a VALID verdict' },
+    ];
+  });
+  return conclude(shown).headline;
+}
+
+function verdictSection({ verdict: { kind, reasons }, steadyState }: Results): Section {
+  const notes = reasons.map((reason, index): Note => {
+    const [, found, advice] = /^(.*)\. ([A-Z].*)$/s.exec(reason) ?? [];
+    // The reasons are sorted by severity, so the first one has the most useful advice.
+    return index === 0 || found === undefined
+      ? { note: reason, isIndented: true }
+      : { note: found, more: advice!, isIndented: true };
+  });
+  return {
+    title: 'Verdict',
+    parts: [
+      { name: 'Verdict', text: kind, isWarning: kind !== 'VALID', isMain: true },
+      ...notes,
+      ...details([['No trend test', steadyState?.notTested]]),
+    ],
+  };
+}
+
+function checksSection({ conclusion, thresholds = [] }: Results, headline: string): Section {
+  const checks: readonly Pick<Check, 'name' | 'outcome' | 'reason' | 'required'>[] =
+    conclusion === undefined
+      ? thresholds.map(({ threshold, passed, measured }) => ({
+          name: threshold,
+          outcome: passed ? 'passed' : 'failed',
+          reason: measured,
+          required: true,
+        }))
+      : notableChecks(conclusion).filter((check) => !hasOwnSection(check));
+  const width = Math.max(0, ...checks.map((check) => outcomeLabel(check).length));
+  const table = tableOf(
+    checks,
+    [
+      { heading: 'check', kind: 'name', cell: ({ name }) => name },
+      { heading: 'outcome', kind: 'text', cell: outcomeLabel },
+      { heading: 'reason', kind: 'text', cell: ({ reason }) => reason },
+    ],
+    (check) => ({
+      line: `${outcomeLabel(check).padEnd(width)}  ${oneLine(`${check.name}: ${check.reason}`, 1000)}`,
+      isBad: check.outcome === 'failed',
+      isWarning: check.outcome === 'inconclusive',
+      isDetail: checks.length === 1 && headline.includes(`${check.name}: ${check.reason}`),
+    }),
+  );
+  return { title: 'Checks', parts: [table] };
+}
+
+function hasOwnSection({ kind, required }: Check): boolean {
+  return kind === 'recovery' ? !required : kind !== 'threshold' && kind !== 'guarantee';
+}

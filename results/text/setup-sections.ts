@@ -1,0 +1,121 @@
+// The sections of a run's report on what was measured and how: the store, the configuration and the machine.
+import { counted, percent } from '../format.js';
+import type { AgentReport, Results, StoreReport } from '../schema.js';
+import { formatBytes, formatCount, formatLatencyMs } from './formats.js';
+import { percentileText } from './operation-sections.js';
+import { details, type Fact, type Section, tableOf } from './report-model.js';
+
+export function storeSection({ store }: Results, costs: readonly Fact[]): Section {
+  if (store === undefined) return { title: 'Store', parts: [] };
+  const { label, settings, started, command, pinning, problem, totals } = store;
+  const evictions = totals?.evictions;
+  return {
+    title: 'Store',
+    parts: [
+      ...details([
+        ['Store', `${store.product ?? 'unknown'} ${store.version ?? ''}`.trim()],
+        ['Label', label],
+        ['Instance', started ? 'fresh, started by rkv for this run' : 'already running'],
+        ['Command', command?.join(' ')],
+        ...Object.entries(settings).map(([name, value]) => [nameOf(name), value] as const),
+        [
+          'CPU pinning',
+          pinning === null ? 'none' : `store on ${pinning.store}, generator on ${pinning.generator}`,
+        ],
+      ]),
+      ...costs,
+      ...usageFacts(store),
+      // Evictions turn hits into misses, and cost the store time.
+      ...(evictions === undefined
+        ? []
+        : [{ name: 'Evictions', text: formatCount(evictions), isDetail: evictions === 0 }]),
+      ...details([['Incomplete statistics', problem]]),
+    ],
+  };
+}
+
+function usageFacts({ totals }: StoreReport): Fact[] {
+  if (totals === undefined) return [];
+  const { seconds, cpuUs, receivedBytes, sentBytes, keys, dataBytes, rssBytes } = totals;
+  const shown = (value: number | undefined, format: (value: number) => string) =>
+    value === undefined ? undefined : format(value);
+  const rate = (value: number | undefined, format: (value: number) => string) =>
+    seconds > 0 ? shown(value, (total) => format(total / seconds)) : undefined;
+  const traffic = (bytes: number): string => `${formatBytes(bytes)}/s, including other clients`;
+  return details([
+    ['CPU usage', rate(cpuUs, (us) => `${Number((us / 1e6).toPrecision(2))} cores`)],
+    ['Received', rate(receivedBytes, traffic)],
+    ['Sent', rate(sentBytes, traffic)],
+    ['Keys at the end', shown(keys, formatCount)],
+    ['Data size at the end', shown(dataBytes, formatBytes)],
+    ['Resident memory at the end', shown(rssBytes, formatBytes)],
+  ]);
+}
+
+/** Turns `memoryLimit` into `Memory limit`. */
+function nameOf(key: string): string {
+  return key.charAt(0).toUpperCase() + key.slice(1).replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+}
+
+export function configurationSection({ config }: Results): Section {
+  const { concurrentWorkers, threads, connections, operations } = config;
+  const stepsOf = ({ steps = [] }: (typeof operations)[number]): string =>
+    steps.map((step) => ('waitMs' in step ? `wait ${step.waitMs} ms` : step.operation)).join(', ');
+  const mix = tableOf(operations, [
+    { heading: 'operation', kind: 'name', cell: ({ name }) => name },
+    { heading: 'weight', cell: ({ weight }) => String(Number(weight.toPrecision(6))) },
+    { heading: 'runs', kind: 'text', cell: (one) => stepsOf(one) || (one.operation ?? one.name) },
+  ]);
+  return {
+    title: 'Configuration',
+    parts: [
+      ...details([
+        ['Driver', config.driver],
+        [
+          'Workers',
+          `${formatCount(concurrentWorkers)} in ${counted(threads, 'thread')}, connections ${connections}`,
+        ],
+        ['Keys', JSON.stringify(config.keyGenerator)],
+        ['Values', JSON.stringify(config.valueGenerator)],
+        ['Random numbers', `${config.randomAlgorithm}, seed ${config.randomSeed.join(', ')}`],
+        ['Workload hash', config.workloadHash],
+      ]),
+      { ...mix, isDetail: true },
+    ],
+  };
+}
+
+export function machineSection({ machine, versions, target, generator, run }: Results): Section {
+  const { cpuUsPerOp, loadThreadUtilization, rssBytesMax, eventLoopDelayMs: delay, agents = [] } = generator;
+  const usage = [
+    `${formatLatencyMs(cpuUsPerOp / 1000)} CPU per operation`,
+    `load threads up to ${percent(loadThreadUtilization)} busy`,
+    `memory ${formatBytes(rssBytesMax)}`,
+  ];
+  return {
+    title: 'Machine and generator',
+    parts: details([
+      ['Measured', target.description],
+      ['Endpoints', target.endpoints.join(', ') || undefined],
+      ['Machine', `${machine.cpu}, ${counted(machine.cpus, 'core')}, ${formatBytes(machine.memoryBytes)}`],
+      ['System', machine.os],
+      ['Versions', `rkv ${versions.rkv}, Node.js ${versions.node}`],
+      ['Commit', versions.commit],
+      ['Started', run.startedAt],
+      ['Generator', usage.join(', ')],
+      ['Event loop delay', delay && `p99 ${formatLatencyMs(delay.p99)}, max ${formatLatencyMs(delay.max)}`],
+      ...agents.map((agent) => [`Agent ${agent.name}`, agentText(agent)] as const),
+    ]),
+  };
+}
+
+function agentText(agent: AgentReport): string {
+  const { workers, loadThreadUtilization, scheduleLagMs, startLateMs, clockUncertaintyMs, lost } = agent;
+  return [
+    counted(workers, 'worker'),
+    `load threads up to ${percent(loadThreadUtilization)} busy`,
+    ...(scheduleLagMs === null ? [] : [`started late by ${percentileText(scheduleLagMs, 'p99')}`]),
+    `began ${startLateMs.toFixed(1)} ms late (clock ±${clockUncertaintyMs.toFixed(1)} ms)`,
+    ...(lost === null ? [] : [`lost after ${(lost.afterMs / 1000).toFixed(1)} s`]),
+  ].join(', ');
+}

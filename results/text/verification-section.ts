@@ -1,0 +1,51 @@
+// The section of a run's report on what `--verify` recorded and found. The checks say which guarantees held.
+import { counted, oneLine, percent } from '../format.js';
+import type { Results, Verification } from '../schema.js';
+import { describeUpdates } from './describe-failover.js';
+import { formatCount, formatLatencyMs } from './formats.js';
+import { details, type Section, tableOf } from './report-model.js';
+
+export function verificationSection({ verification }: Results): Section {
+  if (verification === undefined) return { title: 'Verification', parts: [] };
+  const { violations, audit, expected, broken, sampledOneIn, undecidedKeys, proofs = [] } = verification;
+  const readBack = `${formatCount(audit.keys - audit.unread)} of ${counted(audit.keys, 'key')}`;
+  const counts = tableOf(Object.entries(violations), [
+    { heading: 'violation', kind: 'text', cell: ([kind]) => kind },
+    { heading: 'count', cell: ([, count]) => formatCount(count) },
+  ]);
+  return {
+    title: 'Verification',
+    parts: [
+      { name: 'Verification', text: historyText(verification) },
+      ...describeUpdates(verification),
+      ...details([
+        ['Expected', expected.join(', ') || 'nothing'],
+        ['Broken', broken.join(', ') || undefined],
+        ['Keys checked', sampledOneIn === 1 ? 'all' : `one in ${formatCount(sampledOneIn)}`],
+        ['Keys undecided', undecidedKeys > 0 ? formatCount(undecidedKeys) : undefined],
+        ['Final reads', audit.skipped ?? readBack],
+      ]),
+      ...proofs.map(({ kind, key, sentence }) => ({
+        note: `First ${oneLine(kind)} violation, on key ${oneLine(key, 60)}: ${oneLine(sentence)}`,
+        isIndented: true,
+      })),
+      { ...counts, isDetail: true },
+    ],
+  };
+}
+
+function historyText({ keys, reads, writes, staleness }: Verification): string {
+  const { staleReads, share, ageMs, versionsBehind } = staleness;
+  const history = `${counted(reads, 'read')} and ${counted(writes, 'write')} of ${counted(keys, 'key')}`;
+  if (staleReads === 0) return reads === 0 ? history : `${history}; no stale reads`;
+  const stale = [
+    `${counted(staleReads, 'stale read')} (${percent(share)})`,
+    ...(ageMs === null
+      ? []
+      : [
+          `age p50 ${formatLatencyMs(ageMs.p50)}, p99 ${formatLatencyMs(ageMs.p99)}, max ${formatLatencyMs(ageMs.max)}`,
+        ]),
+    ...(versionsBehind === null ? [] : [`up to ${counted(versionsBehind.max, 'version')} behind`]),
+  ];
+  return `${history}; ${stale.join(', ')}`;
+}
