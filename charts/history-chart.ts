@@ -1,9 +1,11 @@
 // Draws one metric across all runs with the same name: a point for each run, and the median of each period
 // between significant changes. Runs are evenly spaced in chronological order, so a month without runs leaves
 // no gap.
+
 import type { TopLevelSpec } from 'vega-lite';
 import { formatChange } from '../results/findings.js';
 import { counted } from '../results/format.js';
+import type { MetricUnit } from '../results/metrics.js';
 import { countAxis, countEncoding } from './axes.js';
 import { axisTicks, type ChartLayer, type PositionEncoding } from './chart-layer.js';
 import { fitText, textWidth } from './font.js';
@@ -14,7 +16,7 @@ export interface ChartedHistory {
   name: string;
   metric: string;
   /** The unit of the values. A share is between 0 and 1. */
-  unit: 'ops/s' | 'share' | 'ms' | 'us/op' | 'bytes' | 'bytes/s';
+  unit: MetricUnit;
   confidence: number;
   /** The minimum number of runs needed to detect a change. */
   runsNeeded?: number;
@@ -98,6 +100,7 @@ function unitFor(unit: ChartedHistory['unit'], most: number): { factor: number; 
   if (unit === 'ops/s') return { factor: 1, title: 'Operations per second' };
   if (unit === 'share') return { factor: 100, title: 'Percentage of operations' };
   if (unit === 'us/op') return { factor: 1, title: 'CPU microseconds per operation' };
+  if (unit === 's') return { factor: 1, title: 'Seconds' };
   if (unit === 'bytes') return { factor: 1, title: 'Bytes' };
   if (unit === 'bytes/s') return { factor: 1e-6, title: 'Megabytes per second' };
   if (most < 1) return { factor: 1000, title: 'Microseconds' };

@@ -2,7 +2,7 @@
 // from it. To add a statistic, add a row here; the compiler then asks for its value in bench/statistics/metric.ts.
 import type { MetricGroup } from './flaws.js';
 
-export type MetricUnit = 'ops/s' | 'share' | 'ms' | 'us/op' | 'bytes' | 'bytes/s';
+export type MetricUnit = 'ops/s' | 'share' | 'ms' | 's' | 'us/op' | 'bytes' | 'bytes/s';
 
 interface Statistic {
   readonly unit: MetricUnit;
@@ -28,6 +28,7 @@ interface SweepColumn {
 }
 
 const latency = { unit: 'ms', better: 'lower', group: 'response-time' } as const;
+const failover = { unit: 's', better: 'lower', group: 'failover', isOfRun: true } as const;
 
 const table = {
   rate: {
@@ -82,6 +83,9 @@ const table = {
       file: 'memory_per_key',
     },
   },
+  outage: failover,
+  full_outage: failover,
+  recovery: failover,
 } as const satisfies Record<string, Statistic>;
 
 type Table = typeof table;

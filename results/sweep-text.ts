@@ -16,6 +16,7 @@ import { faultHeadings, faultMetricNames, spreadText } from './sweep-faults.js';
 const formats: Readonly<Record<MetricUnit, (value: number) => string>> = {
   'ops/s': (value) => `${formatRate(Number(value.toPrecision(3)))} ops/s`,
   ms: (ms) => timeText(ms * 1000),
+  s: (seconds) => timeText(seconds * 1e6),
   share: (share) => `${digits(share * 100)}%`,
   'us/op': timeText,
   bytes: bytesText,

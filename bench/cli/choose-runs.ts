@@ -1,6 +1,7 @@
 // Filters and sorts the runs that `bench runs` lists.
 
 import type { StoredRun } from '../experiments/stored-runs.js';
+import { limits } from '../judge/limits.js';
 import { checkThreshold, type Threshold } from '../judge/threshold.js';
 import { isHigherBetter, type Metric, metricValue } from '../statistics/index.js';
 
@@ -28,7 +29,7 @@ export function chooseRuns(runs: readonly StoredRun[], choice: RunChoice): Store
       (name === undefined || name.test(results.run.name ?? '')) &&
       tags.every((tag) => results.run.tags?.includes(tag)) &&
       words.every((word) => text.includes(word.toLowerCase())) &&
-      where.every((threshold) => checkThreshold(results, threshold).passed)
+      where.every((threshold) => checkThreshold(results, threshold, [], limits.filter).passed)
     );
   });
   if (order === 'started') return chosen;

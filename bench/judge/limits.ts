@@ -36,6 +36,8 @@ export const limits = {
   threshold,
   /** A search repeats its trials against noise, and reports the capacity for the given number of workers. */
   search: { ...threshold, ignores: (flaw) => isNoise(flaw) || flaw.code === 'too-few-workers' },
+  /** A filter such as `bench runs --where` asks what was measured, whatever slowed the run down. */
+  filter: { ...threshold, ignores: (flaw) => isNoise(flaw) || flaw.cause === 'generator' },
   /** Used by `compare` and `history`. */
   comparison,
   /** A sweep interleaves its stores, so noise reaches all of them and shows in the spread of the repeats. */

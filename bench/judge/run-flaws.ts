@@ -1,12 +1,19 @@
 // Lists the flaws of a stored run: those of its verdict, and those that follow from its counts and depend on a
 // command's limits. This is the only place that reads the text of a verdict, for results that have no codes.
-import type { Flaw } from '../../results/flaws.js';
+import type { Flaw, FlawEffect } from '../../results/flaws.js';
 import { counted, oneLine, percent, percentileShares } from '../../results/format.js';
 import { isLatency } from '../../results/metrics.js';
 import type { OperationStatistics, Results } from '../../results/schema.js';
 import { isLowerBound } from '../../results/unanswered.js';
-import { groupOf, type Metric, metricValue, sampleCount, wholeRunMetric } from '../statistics/metric.js';
-import { effect, flaw, latencies, performance, slowedDown } from './flaw.js';
+import {
+  doubtsAbout,
+  groupOf,
+  type Metric,
+  metricValue,
+  sampleCount,
+  wholeRunMetric,
+} from '../statistics/metric.js';
+import { effect, type FlawCode, flaw, latencies, performance, slowedDown } from './flaw.js';
 import { busyFlaws } from './judge-generator.js';
 import {
   endedEarly,
@@ -104,12 +111,25 @@ function errorFlaws(
  */
 const meanProxy = 'p999';
 
+function readingFlaws(results: Results, metric: Metric): Flaw[] {
+  const { lowerBound, uncertain } = doubtsAbout(results, metric);
+  const advice = 'Keep a steady load running well before and after each fault';
+  const of = (code: FlawCode, problem: string | undefined, direction: FlawEffect['direction']): Flaw[] =>
+    problem === undefined
+      ? []
+      : [flaw(code, { problem, advice, effects: [effect([groupOf(metric)], direction)] })];
+  return [
+    ...of('lower-bound', lowerBound && `${metric.name} is only a lower bound (${lowerBound})`, 'too-low'),
+    ...of('too-few-samples', uncertain && `${metric.name} is uncertain (${uncertain})`, 'unknown'),
+  ];
+}
+
 function sampleFlaws(results: Results, limits: Limits, metric: Metric): Flaw[] {
   const { name, operation, time, statistic } = metric;
   const own = operation === null ? results.total : results.operations[operation];
   if (own === undefined) return [];
   if (own.ok + own.failed === 0) return [{ ...noOperations, problem: 'no operation ran' }];
-  if (!isLatency(statistic)) return [];
+  if (!isLatency(statistic)) return readingFlaws(results, metric);
   const flaws: Flaw[] = [];
   if (isLowerBound(own, { time, statistic: statistic === 'mean' ? meanProxy : statistic }))
     flaws.push(

@@ -9,6 +9,7 @@ import type { MetricUnit } from '../../results/metrics.js';
 import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
 import { isLowerBound, unansweredCount } from '../../results/unanswered.js';
 import {
+  doubtsAbout,
   formatMetric,
   isHigherBetter,
   type Metric,
@@ -37,6 +38,13 @@ const thresholdPattern = /^\s*(\S.*?)\s*(<=|>=|<|>)\s*([0-9.].*?)\s*$/;
 /** The syntax and parser of each kind of bound. Bounds use the same format as values in reports. */
 const bounds = {
   ms: { units: 'us, µs, ms, s', read: parseDurationMs },
+  s: {
+    units: 'ms, s, min',
+    read: (text) => {
+      const ms = parseDurationMs(text);
+      return typeof ms === 'number' ? ms / 1000 : ms;
+    },
+  },
   share: {
     units: '%',
     read: (text) => (text.endsWith('%') ? readNumber(`${text.slice(0, -1).trim()}e-2`) : undefined),
@@ -147,6 +155,7 @@ function describeValue(
   const text = formatMetric(value, metric.statistic);
   if (isLowerBound(statistics, metric))
     return `at least ${text} (${counted(unansweredCount(statistics, metric.time), 'operation')} got no response)`;
+  if (doubtsAbout(results, metric).lowerBound !== undefined) return `at least ${text}`;
   const few = tooFewOperations(results, metric);
   return few === undefined ? text : `${text} of ${counted(few, 'operation')}`;
 }

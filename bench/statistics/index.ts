@@ -10,6 +10,7 @@ export {
   percentileSpectrum,
 } from './latency-histogram.js';
 export {
+  comparableValue,
   formatMetric,
   formatMetricOf,
   isHigherBetter,

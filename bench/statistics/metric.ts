@@ -13,6 +13,7 @@ import {
 } from '../../results/metrics.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
 import { isLowerBound } from '../../results/unanswered.js';
+import { outageOf, type Reading, slowestRecoveryOf } from './failover-metrics.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
 
 export interface Metric {
@@ -25,8 +26,12 @@ export interface Metric {
   readonly statistic: StatisticName;
 }
 
-/** `operation` is null for the whole run. Returns undefined if the run did not measure the statistic. */
-type Reader = (own: OperationStatistics, results: Results, operation: string | null) => number | undefined;
+/** `operation` is null for the whole run. Without a value, a reader returns undefined or the reason. */
+type Reader = (
+  own: OperationStatistics,
+  results: Results,
+  operation: string | null,
+) => Reading | number | string | undefined;
 
 /** How each statistic other than a latency is read from a run. */
 const readers: Readonly<Record<Exclude<StatisticName, LatencyName>, Reader>> = {
@@ -47,6 +52,9 @@ const readers: Readonly<Record<Exclude<StatisticName, LatencyName>, Reader>> = {
     const { dataBytes = 0, freshDataBytes = Number.POSITIVE_INFINITY, keys = 0 } = store?.totals ?? {};
     return dataBytes > freshDataBytes ? ratioOf(dataBytes - freshDataBytes, keys) : undefined;
   },
+  outage: (_, results) => outageOf(results, 'seconds'),
+  full_outage: (_, results) => outageOf(results, 'fullSeconds'),
+  recovery: (_, results) => slowestRecoveryOf(results),
 };
 
 /** `[operation.][response.|service.]statistic`; p999 may also be written p99.9. */
@@ -74,9 +82,20 @@ export function parseMetric(text: string): Metric | string {
 
 /**
  * Returns a metric's value in the unit that `unitOf` names, where a share is between 0 and 1. Returns
- * undefined if the run did not measure the metric, and an error message if the run has no such operation.
+ * undefined if the run did not measure the metric, or a message if there is more to say about why.
  */
 export function metricValue(results: Results, metric: Metric): number | undefined | string {
+  const value = read(results, metric);
+  return typeof value === 'object' ? value.value : value;
+}
+
+/** Returns the reasons why a metric other than a latency is not exact in this run. */
+export function doubtsAbout(results: Results, metric: Metric): Omit<Reading, 'value'> {
+  const value = read(results, metric);
+  return typeof value === 'object' ? value : {};
+}
+
+function read(results: Results, metric: Metric): ReturnType<Reader> {
   const { operation, time, statistic } = metric;
   const statistics = operation === null ? results.total : results.operations[operation];
   if (statistics === undefined)
@@ -126,6 +145,14 @@ export function isHigherBetter({ statistic }: Metric): boolean {
   return table[statistic].better === 'higher';
 }
 
+/** Faults are measured in steps of 100 ms, so shorter times cannot be told from zero. */
+const failoverSecondsMin = 0.05;
+
+/** Prepares a value for a ratio. A failover without an outage is a result, and needs a logarithm like any other. */
+export function comparableValue(value: number, { statistic }: Metric): number {
+  return table[statistic].group === 'failover' ? Math.max(value, failoverSecondsMin) : value;
+}
+
 /** Formats a value with its unit. */
 export function formatMetric(value: number, statistic: StatisticName): string {
   switch (unitOf(statistic)) {
@@ -135,6 +162,8 @@ export function formatMetric(value: number, statistic: StatisticName): string {
       return `${significant(value * 100)}%`;
     case 'ms':
       return value < 1 ? `${significant(value * 1000)} µs` : `${significant(value)} ms`;
+    case 's':
+      return value > 0 && value < 0.1 ? '<0.1 s' : `${significant(value)} s`;
     case 'us/op':
       return `${significant(value)} µs`;
     case 'bytes':

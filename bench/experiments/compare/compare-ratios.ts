@@ -8,6 +8,7 @@ import type { Results } from '../../../results/schema.js';
 import { isLowerBound } from '../../../results/unanswered.js';
 import { type ComparisonClaim, comparisonBlocker } from '../../judge/evidence.js';
 import {
+  comparableValue,
   holm,
   type Interval,
   isHigherBetter,
@@ -103,7 +104,8 @@ function matchesHistograms(results: Results, metric: Metric): boolean {
 /** Returns the logarithm of the metric in a run, or NaN if the run has no positive value. */
 export function logarithmOf(run: Results, metric: Metric): number {
   const value = metricValue(run, metric);
-  return typeof value === 'number' && value > 0 ? Math.log(value) : Number.NaN;
+  const positive = typeof value === 'number' ? comparableValue(value, metric) : 0;
+  return positive > 0 ? Math.log(positive) : Number.NaN;
 }
 
 /**

@@ -7,6 +7,7 @@ import { isInvalid } from '../../judge/evidence.js';
 import { changePointValuesMin } from '../../statistics/change-points.js';
 import {
   changePoints,
+  comparableValue,
   type Interval,
   isHigherBetter,
   type Metric,
@@ -77,7 +78,7 @@ export function historyOf(
     const value = metricValue(results, metric);
     return typeof value === 'number' && !isInvalid(results) ? [{ results, value }] : [];
   });
-  const values = kept.map(({ value }) => value);
+  const values = kept.map(({ value }) => comparableValue(value, metric));
   const found = changePoints(values, 1 - confidence);
   const changes = found.map(({ at, pValue }, index): HistoryChange => {
     const before = values.slice(found[index - 1]?.at ?? 0, at).map(logarithm);

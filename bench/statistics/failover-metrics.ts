@@ -1,0 +1,59 @@
+// The failover metrics of a run, in seconds. A run without evidence has no value, so that it never reads as zero.
+import { combinedOutage } from '../../results/outage.js';
+import { recoveryOf } from '../../results/recovery-checks.js';
+import type { FaultReport, Results } from '../../results/schema.js';
+
+/** A value, with the reason if it is not exact. */
+export interface Reading {
+  readonly value: number;
+  /** Why the true value may be higher. */
+  readonly lowerBound?: string | undefined;
+  /** Why the true value may be higher or lower. */
+  readonly uncertain?: string | undefined;
+}
+
+const noFault = 'the run had no fault; add one with --fault';
+
+/** Returns the total outage of all faults, or the reason why there is no value. */
+export function outageOf({ faults = [] }: Results, part: 'seconds' | 'fullSeconds'): Reading | string {
+  if (faults.length === 0) return noFault;
+  const outage = combinedOutage(faults);
+  const missed = faults.find((fault) => recoveryOf(fault).required);
+  if (outage === undefined)
+    return missed === undefined ? 'the run did not measure outages' : reasonOf(missed);
+  // A fault without a visible outage can still have one that the run could not see.
+  const unseen = faults.find(({ effect }) => effect?.outage?.periods.length === 0 && effect.outage.uncertain);
+  const lowerBound = outage.lowerBound ?? (missed && reasonOf(missed)) ?? unseen?.effect?.outage?.uncertain;
+  const doubt = lowerBound ?? outage.uncertain;
+  if (outage[part] === 0 && doubt !== undefined) return doubt;
+  return { value: outage[part], lowerBound, uncertain: outage.uncertain };
+}
+
+/** Returns the longest time from the start of a fault to the recovery, or the reason why there is no value. */
+export function slowestRecoveryOf(results: Results): Reading | string {
+  const { faults = [] } = results;
+  if (faults.length === 0) return noFault;
+  const seconds = Math.max(...faults.map((fault) => recoverySecondsMin(fault, results)));
+  const open = faults.find((fault) => recoveryOf(fault).outcome !== 'passed');
+  if (open === undefined) return { value: seconds };
+  return seconds === 0 ? reasonOf(open) : { value: seconds, lowerBound: reasonOf(open) };
+}
+
+/** Recovery is judged over windows of this length, so the last one that was not healthy began this early. */
+const windowSeconds = 1;
+
+/** The time to recover if it was observed, and otherwise the time for which the load was seen not to have. */
+function recoverySecondsMin(fault: FaultReport, { faults = [], run, config }: Results): number {
+  const { fromSeconds, effect } = fault;
+  const { outcome } = recoveryOf(fault);
+  if (outcome === 'passed') return effect!.backSeconds!;
+  const downUntil = effect?.outage?.periods.findLast(({ isFull }) => isFull)?.toSeconds ?? 0;
+  if (outcome === 'inconclusive') return Math.max(0, downUntil - fromSeconds);
+  const loadEnd = (config.warmUpSeconds ?? 0) + Math.min(run.measuredSeconds, run.plannedSeconds ?? Infinity);
+  const later = faults.map((other) => other.fromSeconds).filter((seconds) => seconds > fromSeconds);
+  return Math.max(0, downUntil - fromSeconds, Math.min(loadEnd, ...later) - windowSeconds - fromSeconds);
+}
+
+function reasonOf(fault: FaultReport): string {
+  return `${fault.label}: ${recoveryOf(fault).reason}`;
+}
