@@ -11,10 +11,9 @@ import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
 import { redactedCommands, redactPlan, withWrittenCommand } from '../config/redact-plan.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
-import { workloadHash } from '../config/workload-hash.js';
 import { prepareTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
-import { checkWorkload, prepareRun } from '../run/prepare-run.js';
-import { RunFiles } from '../run/run-files.js';
+import { checkRun } from '../run/check-run.js';
+import { prepareRun } from '../run/prepare-run.js';
 import { commandText } from '../workload/custom-commands/command-template.js';
 import { describeSpec } from '../workload/generators/index.js';
 
@@ -41,10 +40,7 @@ async function check(given: CheckArguments): Promise<number> {
     const runs =
       series === undefined ? [await prepareRun(config, given)] : await prepareTests(series, () => {});
     const checked = [];
-    for (const { plan, notes } of runs) {
-      await RunFiles.check(plan);
-      checked.push({ plan, notes, hash: workloadHash(plan, await checkWorkload(plan)) });
-    }
+    for (const run of runs) checked.push({ plan: run.plan, notes: run.notes, hash: await checkRun(run) });
     console.log(given.json ? checkedJson(checked) : checkedText(checked));
     return 0;
   } catch (error) {

@@ -8,7 +8,7 @@ import { declareFlags } from '../config/declare-flags.js';
 import { groups, type RunArguments } from '../config/flags.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import type { BenchConfigInput } from '../config/schema.js';
-import { runTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
+import { prepareTests, runTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { concludeRun } from '../judge/conclude-run.js';
 import { checkJunit, type JunitSuite, writeJunit } from '../report/files/index.js';
@@ -20,18 +20,21 @@ import type { RunOutcome } from '../run/measured-run.js';
 import { type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import { runBench } from '../run/run-bench.js';
 import { type RunOnPage, runWithPage } from '../run/run-with-page.js';
+import { OverwritePause } from '../run/store-data/overwrite-pause.js';
 import { checkHistoryFile } from '../run/write-history.js';
 import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../stores/own-network.js';
 import { checkRereadable } from '../stores/own-network-problems.js';
+import { dryRun, dryRunOption } from './dry-run.js';
 
 /** `--history` is not in the shared flag table, because commands that make several runs would overwrite the file. */
-type OneRunArguments = RunArguments & { history?: string | undefined };
+type OneRunArguments = RunArguments & { history?: string | undefined; dryRun?: boolean | undefined };
 
 export const runCommand: CommandModule<object, OneRunArguments> = {
   command: 'run',
   describe: 'Run a benchmark (by default against a bundled three-node cluster)',
   builder: (yargs) =>
     declareFlags(yargs)
+      .option('dry-run', dryRunOption)
       .option('history', {
         type: 'string',
         requiresArg: true,
@@ -63,6 +66,7 @@ export async function runConfigured(
   if (series === undefined) return runPrepared(await prepareRun(config, given, implied), given);
   if (implied !== undefined)
     throw new RkvError('--history needs a single run; choose one test of the workload');
+  if (given.dryRun) return dryRun(await prepareTests(series, console.error), given);
   return runTests(series);
 }
 
@@ -71,6 +75,7 @@ export async function runPrepared(
   { found, plan, notes }: PreparedRun,
   given: OneRunArguments,
 ): Promise<number> {
+  if (given.dryRun) return dryRun([{ found, plan, notes }], given);
   if (needOwnNetwork(plan.faults) && !isInOwnNetwork()) {
     checkRereadable(plan);
     return runInOwnNetwork(openBrowser);
@@ -109,6 +114,7 @@ async function runAndReport(
     signal,
     note,
     watch: page,
+    pause: OverwritePause.inTerminal(),
     charts: given.charts,
     strict: given.strict,
     history: given.history,

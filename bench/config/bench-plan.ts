@@ -18,7 +18,7 @@ import type { Driver } from './driver.js';
 import { type DefaultedSetting, defaultFlags, type GivenSettings, givenSettings, runFlags } from './flags.js';
 import { faultContext, type PlannedCluster, readCluster, readLaunch } from './plan-cluster.js';
 import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
-import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
+import { cleanUpProblems, type PlannedData, readCommands } from './plan-data.js';
 import {
   defaultOperations,
   orderProblems,
@@ -30,6 +30,7 @@ import {
   ttlProblems,
   waitProblems,
 } from './plan-operations.js';
+import { readPreload } from './plan-preload.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfStore, type PlannedStore } from './plan-store.js';
 import { type PlannedVerification, planVerification, verificationProblems } from './plan-verification.js';

@@ -100,6 +100,8 @@ export interface DriverOptions {
    * make them linearizable, even if `settings` asks for replicas or weaker reads.
    */
   readonly authoritativeReads?: boolean | undefined;
+  /** Set for `openMaintenance` in a dry run, which must not create anything, not even a missing table or file. */
+  readonly isDryRun?: boolean | undefined;
   /** The `driverOptions` from the configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
 }
@@ -188,7 +190,7 @@ export interface Driver {
    * shown.
    */
   open?(workerId: number, options: WorkerOptions): Session | Promise<Session>;
-  /** Opens a connection for inspecting and cleaning up the store before and after the load. */
+  /** Opens a connection for inspecting and cleaning up the store before and after the load, and for `--dry-run`. */
   openMaintenance?(options: DriverOptions): Promise<StoreMaintenance>;
   /**
    * Opens a `TicketedSession`, a faster interface that needs no promise per operation. If this method is

@@ -54,12 +54,34 @@ export function keyRangeOf(spec: GeneratorSpec): KeyRange | undefined {
  * be listed.
  */
 export function everyKeyOf(spec: GeneratorSpec): GeneratorSpec | undefined {
-  const range = keyRangeOf(spec);
-  if (range === undefined) return undefined;
+  return everyKeyOfAll([spec]);
+}
+
+/** Like `everyKeyOf`, for generators that share their converters and whose ranges leave no gap. */
+export function everyKeyOfAll(specs: readonly GeneratorSpec[]): GeneratorSpec | undefined {
+  const ranges = specs.flatMap((spec) => keyRangeOf(spec) ?? []).sort((a, b) => a.first - b.first);
+  if (ranges.length < specs.length) return undefined;
+  if (new Set(specs.map((spec) => JSON.stringify(convertersOf(spec)))).size > 1) return undefined;
+  const { first } = ranges[0]!;
+  let count = 0;
+  for (const range of ranges) {
+    if (range.first > first + count) return undefined;
+    count = Math.max(count, range.first - first + range.count);
+  }
+  return withSource(specs[0]!, ['partitioned_sequential_int', first, count]);
+}
+
+/** Returns a value that is equal for generators that convert their keys in the same way. */
+export function convertersOf(spec: GeneratorSpec): GeneratorSpec {
+  return withSource(spec, ['']);
+}
+
+/** Replaces the generator inside all converters. */
+function withSource(spec: GeneratorSpec, source: GeneratorSpec): GeneratorSpec {
   const inner = innerOf(spec);
-  if (inner === spec) return ['partitioned_sequential_int', range.first, range.count];
+  if (inner === spec) return source;
   const [name, ...parameters] = spec;
-  return [name, ...parameters.map((one) => (one === inner ? everyKeyOf(inner)! : one))];
+  return [name, ...parameters.map((one) => (one === inner ? withSource(inner, source) : one))];
 }
 
 /**

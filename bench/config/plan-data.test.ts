@@ -26,15 +26,63 @@ describe('the records to load', () => {
     expect(planOf({ preload: false }).preload).toBeUndefined();
   });
 
-  test.each([
-    [[{ name: 'get', keyGenerator: 'uniform_int:7' }, { name: 'put' }], 7],
-    [[{ name: 'many', command: 'MGET {key} a', keyGenerator: 'uniform_int:7' }], 7],
-    [[{ name: 'hot', operation: 'get', keyGenerator: 'uniform_int:7' }, { name: 'get' }], 9],
-    // A put would corrupt the counters.
-    [[{ name: 'count', command: 'INCR {key}', keyGenerator: 'uniform_int:7' }], 9],
-  ])('are the keys that are read: %j', (operations, count) => {
-    const { preload } = planOf({ operations, keyGenerator: 'uniform_int:9', preload: true });
-    expect(preload?.keyGenerator).toEqual(['partitioned_sequential_int', 1, count]);
+  const preloadOf = (operations: BenchConfigInput['operations'], more: BenchConfigInput = {}) =>
+    planOf({ operations, keyGenerator: 'uniform_int:9', preload: true, ...more }).preload?.keyGenerator;
+  const upTo = (count: number) => ['partitioned_sequential_int', 1, count];
+  const seven = { keyGenerator: 'uniform_int:7' };
+  const read = (command: string) => [{ name: 'read', command }];
+
+  test.each<[BenchConfigInput['operations'], unknown]>([
+    [[{ name: 'get', ...seven }, { name: 'put' }], upTo(7)],
+    [[{ name: 'many', command: 'MGET {key} a', ...seven }], upTo(7)],
+    [[{ name: 'hot', operation: 'get', ...seven }, { name: 'get' }], upTo(9)],
+    [[{ name: 'wide', operation: 'get', keyGenerator: 'uniform_int:5:20' }, { name: 'get' }], upTo(24)],
+    [
+      [
+        { name: 'get', ...seven },
+        { name: 'off', operation: 'get', weight: 0 },
+      ],
+      upTo(7),
+    ],
+    [[{ name: 'put', ...seven }], upTo(7)],
+    [
+      [...read('GET session:{key}'), { name: 'put' }],
+      ['to_binstr', 'session:~s', upTo(9)],
+    ],
+    [read('MULTI ; gat 60 a~{key}:b ; INCR n:{key} ; EXEC'), ['to_binstr', 'a~~~s:b', upTo(9)]],
+    [
+      [
+        { name: 'read', command: 'GET s:{key}', weight: 0 },
+        { name: 'visit', steps: ['read'], ...seven },
+      ],
+      ['to_binstr', 's:~s', upTo(7)],
+    ],
+  ])('are the keys that are read: %j', (operations, expected) => {
+    expect(preloadOf(operations)).toEqual(expected);
+  });
+
+  test.each<[BenchConfigInput['operations'], string]>([
+    [read('HGETALL user:{key}'), 'cannot tell what to write for "HGETALL user:{key}"'],
+    [[...read('LLEN list:{key}'), { name: 'get' }], 'cannot tell what to write for "LLEN list:{key}"'],
+    [read('GET user:{int:1:5}'), 'cannot tell what to write'],
+    [read('INCR {key}'), 'cannot tell what to write'],
+    [read('PING'), 'the load reads no keys'],
+    [read('MGET a:{key} b:{key}'), "such as 'SET a:{key} {value} ; SET b:{key} {value}'"],
+    [
+      [{ name: 'far', operation: 'get', keyGenerator: 'uniform_int:50:5' }, { name: 'get' }],
+      'not form one range',
+    ],
+  ])('are not guessed: %j', (operations, message) => {
+    expect(() => preloadOf(operations)).toThrow(message);
+  });
+
+  test('get the load’s names if a generator is given, unless it has names of its own', () => {
+    const given = (keyGenerator: unknown[], command = 'GET s:{key}') =>
+      preloadOf(read(command), { preload: { keyGenerator } });
+    const named = ['to_binstr', 's:~s', upTo(3)];
+    expect(given(upTo(3))).toEqual(named);
+    expect(given(named)).toEqual(named);
+    expect(() => given(upTo(3), 'HGETALL s:{key}')).toThrow('cannot tell what to write');
   });
 
   test('must be finite', () => {

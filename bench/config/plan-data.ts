@@ -1,24 +1,14 @@
-// Plans and validates what happens to the store before and after the load: setup, preload, teardown and
-// cleanup.
+// Plans and validates what happens to the store before and after the load: setup, teardown and cleanup.
 
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { redactText } from '../../platform/redact.js';
 import { commandText, keySlot, type StoreCommand } from '../workload/custom-commands/command-template.js';
 import { isSqlDialect } from '../workload/custom-commands/sql-text.js';
 import { joinTransactions, setupSessionWarning } from '../workload/custom-commands/sql-text-script.js';
-import { onlyReads, writtenWords } from '../workload/custom-commands/written-words.js';
-import { describeSpec, type GeneratorSpec } from '../workload/generators/index.js';
+import { writtenWords } from '../workload/custom-commands/written-words.js';
+import type { GeneratorSpec } from '../workload/generators/index.js';
 import type { Driver } from './driver.js';
-import { everyKeyOf } from './key-range.js';
-import {
-  askedOf,
-  noCommands,
-  type PlannedCommand,
-  type PlannedOperation,
-  preloadProblems,
-  readCommand,
-  readGenerator,
-} from './plan-operations.js';
+import { noCommands, type PlannedCommand, type PlannedOperation, readCommand } from './plan-operations.js';
 import type { BenchConfig } from './schema.js';
 
 export interface PlannedPreload {
@@ -47,47 +37,6 @@ interface WholePlan extends PlannedData {
 }
 
 type Problems = ConfigurationProblem[];
-
-/** Resolves the `preload` setting. `true` loads every key that the run can read. */
-export function readPreload(
-  { preload }: Pick<BenchConfig, 'preload'>,
-  ofRun: Pick<PlannedPreload, 'keyGenerator' | 'valueGenerator'> & Pick<WholePlan, 'operations'>,
-  driver: Driver,
-  problems: Problems,
-): PlannedPreload | undefined {
-  if (preload === undefined || preload === false) return undefined;
-  const { keyGenerator, valueGenerator, command } = preload === true ? {} : preload;
-  const read = keysOfReads(ofRun.operations) ?? ofRun.keyGenerator;
-  const everyKey = everyKeyOf(read);
-  if (keyGenerator === undefined && everyKey === undefined) {
-    const message = `cannot enumerate the keys of ${describeSpec(read)}; specify the keys to load, for example partitioned_sequential_int:100000`;
-    problems.push({ path: 'preload', message });
-    return undefined;
-  }
-  const planned: PlannedPreload = {
-    keyGenerator:
-      keyGenerator === undefined
-        ? everyKey!
-        : readGenerator('key', keyGenerator, 'preload.keyGenerator', problems),
-    valueGenerator:
-      valueGenerator === undefined
-        ? ofRun.valueGenerator
-        : readGenerator('value', valueGenerator, 'preload.valueGenerator', problems),
-  };
-  if (command !== undefined) planned.command = readCommand('preload', command, driver, problems);
-  problems.push(...preloadProblems(planned, driver));
-  return planned;
-}
-
-/** If every read has its own key generator, returns the first one whose keys can be listed. */
-function keysOfReads(operations: readonly PlannedOperation[]): GeneratorSpec | undefined {
-  const generators = operations
-    .filter((one) => (one.command === undefined ? askedOf(one).includes('get') : onlyReads(one.command)))
-    .map(({ keyGenerator }) => keyGenerator);
-  return generators.includes(undefined)
-    ? undefined
-    : generators.find((one) => everyKeyOf(one!) !== undefined);
-}
 
 /** Parses the setup or teardown commands, which run in order. */
 export function readCommands(

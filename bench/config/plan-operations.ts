@@ -268,7 +268,7 @@ export function noCommands(path: string, { name }: Driver, found: string): Confi
   return { path, message, found };
 }
 
-function isReached({ name, weight }: PlannedOperation, order: OperationOrder): boolean {
+export function isReached({ name, weight }: PlannedOperation, order: OperationOrder): boolean {
   if (weight > 0) return true;
   return typeof order === 'object' && Object.values(order.transitions).some((row) => (row[name] ?? 0) > 0);
 }

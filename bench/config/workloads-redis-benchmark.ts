@@ -212,7 +212,7 @@ export function redisTestConfig(
 
 /** Returns the `preload` setting that creates the data a test needs. */
 export function redisTestData(
-  { test: { name, filledWith }, keys }: ChosenTest,
+  { test: { name, filledWith }, keys, isCluster }: ChosenTest,
   {
     operations,
     keyPrefix = '',
@@ -225,6 +225,7 @@ export function redisTestData(
       .map((word, at) => (at === 1 ? asText(keyPrefix) + word : word));
     return { keyGenerator: ['partitioned_sequential_int', filledWith.count ?? operations], command };
   }
-  if ((name !== 'get' && name !== 'mget') || !isEmpty) return undefined;
+  // On a cluster, each worker's MGET reads keys with its own hash tag, which a preload cannot write.
+  if ((name !== 'get' && (name !== 'mget' || isCluster)) || !isEmpty) return undefined;
   return { keyGenerator: ['to_binstr', `key:${digits}`, ['partitioned_sequential_int', 0, keys]] };
 }

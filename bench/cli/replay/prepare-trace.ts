@@ -46,6 +46,9 @@ const loadFlags = [
   'coolDown',
 ] as const;
 
+/** The trace's keys replace this preload, which only has the plan check that the driver can preload at all. */
+const standInPreload = { keyGenerator: ['to_binstr', 'trace~s', ['sequential_int', 1]] };
+
 /** The phases and settings of the recorded run. Flags override the settings. */
 interface RecordedRun {
   settings: BenchConfigInput;
@@ -89,12 +92,17 @@ export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): P
     // Faults are validated against this duration, because they must start before the trace ends.
     duration: `${Math.ceil(entries.offsetUs.at(-1)! / 1000 / speed) + 1}ms`,
   };
-  const prepared = await prepareRun({ ...own.config, ...decidedByTrace }, flags, {
-    ...recorded?.settings,
-    // Use twice the recorded number of workers. A recorded closed loop kept all its workers busy, so without
-    // spare workers every slow reply would delay the next operation.
-    concurrentWorkers: Math.max(workersDefault, 2 * recordedWorkers),
-  });
+  const prepared = await prepareRun(
+    { ...own.config, ...decidedByTrace },
+    flags,
+    {
+      ...recorded?.settings,
+      // Use twice the recorded number of workers. A recorded closed loop kept all its workers busy, so without
+      // spare workers every slow reply would delay the next operation.
+      concurrentWorkers: Math.max(workersDefault, 2 * recordedWorkers),
+    },
+    { above: preloadsTraceKeys ? { preload: standInPreload } : {} },
+  );
   const { verify } = prepared.plan;
   const preload = preloadsTraceKeys ? preloadOf(read.asOperations(), read.entries) : undefined;
   const plan: BenchPlan = {

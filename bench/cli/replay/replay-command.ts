@@ -15,6 +15,7 @@ import { workloadHash } from '../../config/workload-hash.js';
 import { traceFileName } from '../../report/files/index.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
 import { withLead } from '../../workload/schedule/index.js';
+import { dryRunOption } from '../dry-run.js';
 import { runPrepared } from '../run-command.js';
 import { prepareTrace } from './prepare-trace.js';
 import { replayedSettings, replayNotes } from './replayed-settings.js';
@@ -73,6 +74,7 @@ export const replayCommand: CommandModule<object, ReplayArguments> = {
           ...text,
           describe: 'Speed of a recording or trace: 2 takes half the time (default 1)',
         })
+        .option('dry-run', dryRunOption)
         .group(['recorded', 'trace', 'format', 'speed'], 'Replay:')
         .conflicts('folder', [...loadFlags]),
       { hidden: ['duration', 'operations', 'keyGenerator', 'valueGenerator', 'rate'] },

@@ -214,7 +214,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
 
   /** Creates a driver module like one that a user would write. */
   async function driverIn(folder: string): Promise<string> {
-    const http = pathToFileURL(join(dirname(rkv), '..', 'dist', 'drivers', 'http.js'));
+    const http = pathToFileURL(join(dirname(rkv), '..', 'dist', 'drivers', 'http', 'http.js'));
     const module = `import { httpDriver } from '${http}';
       export default { ...httpDriver, name: 'mine', openMaintenance: async () => ({ close() {} }) };`;
     const file = join(folder, 'mine.mjs');

@@ -6,14 +6,21 @@ import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { oneLine } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
-import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
+import { formatCount } from '../../../results/text/formats.js';
 import type { StoreMaintenance } from '../../config/driver.js';
 import type { PlannedCommand } from '../../config/plan-operations.js';
 import { redactedCommands } from '../../config/redact-plan.js';
 import type { FoundDriver } from '../../load/find-driver.js';
 import { type LoadContext, runUnmeasured } from '../../load/unmeasured-load.js';
-import { isSqlDialect } from '../../workload/custom-commands/sql-text.js';
+import {
+  describePlace,
+  isExistingStore,
+  type StoreContents,
+  usesOwnTables,
+  withMaintenance,
+} from './inspect-store.js';
 import { KeyByKey } from './key-by-key.js';
+import type { OverwritePause } from './overwrite-pause.js';
 import { preloadStore } from './preload.js';
 import { describeWrites } from './written-keys.js';
 
@@ -35,6 +42,7 @@ interface StoreDataOptions extends Omit<LoadContext, 'driver'> {
   note(line: string): void;
   /** Receives the announcement of which keys will be written. */
   onWrites(line: string): void;
+  pause?: OverwritePause | undefined;
   /** Set in a verified run, which records what the preload writes. */
   preload?: Pick<LoadContext, 'plan' | 'onOperations'> | undefined;
 }
@@ -49,7 +57,8 @@ export class StoreData {
   #ownsPrefix = false;
   /** Set only for a store that cannot list its keys. */
   #keys: KeyByKey | undefined;
-  #isSetUp = false;
+  /** A run that was refused or cancelled before its first write has nothing to tear down. */
+  #hasBegun = false;
 
   constructor(options: StoreDataOptions) {
     this.#options = options;
@@ -58,16 +67,14 @@ export class StoreData {
 
   /** Rejects before the first write if the store is unusable or the cleanup would be unsafe. */
   async prepare(): Promise<void> {
-    const { plan, found, signal, note, onWrites } = this.#options;
+    const { plan, found, signal, note } = this.#options;
     if (plan.cleanUp === true) await this.#claimPrefix(plan.keyPrefix!);
     if (signal.aborted) return;
-    // Some drivers find their store without an endpoint; DynamoDB's uses the region.
-    const isOfOthers =
-      plan.cluster === undefined && (plan.endpoints.length > 0 || found.driver.logsIn === true);
-    if (isOfOthers && describeWrites(plan, '', found.driver) !== undefined)
-      onWrites(describeWrites(plan, await this.#place(), found.driver)!);
+    if (isExistingStore(plan, found.driver) && describeWrites(plan, '', found.driver) !== undefined)
+      await this.#announce();
+    if (signal.aborted) return;
+    this.#hasBegun = true;
     if (plan.setup !== undefined) {
-      this.#isSetUp = true;
       const problem = await this.#runCommands(plan.setup, signal);
       if (problem !== undefined) throw new RkvError(`setup: ${problem}; nothing was measured`);
     }
@@ -80,7 +87,7 @@ export class StoreData {
     const { plan, note } = this.#options;
     const restored: Restored = {};
     if (this.#ownsPrefix) restored.cleanUp = await this.#deleteKeys(plan.keyPrefix!);
-    if (plan.teardown === undefined || (plan.setup !== undefined && !this.#isSetUp)) return restored;
+    if (plan.teardown === undefined || !this.#hasBegun) return restored;
     // Teardown continues after the first Ctrl-C. A second one exits the process.
     const problem = await this.#runCommands(plan.teardown, new AbortController().signal).catch(errorLine);
     if (problem === undefined) return restored;
@@ -88,20 +95,21 @@ export class StoreData {
     return { ...restored, teardownProblem: problem };
   }
 
-  /**
-   * Describes the store, as in `127.0.0.1:6379, db 0, which holds 1,234 keys`. Details that are slow to get
-   * are omitted.
-   */
-  async #place(): Promise<string> {
+  async #announce(): Promise<void> {
+    const { plan, found, signal, pause, onWrites } = this.#options;
+    const { mayHoldData, ...contents } = await this.#inspect();
+    const line = describeWrites(plan, describePlace(plan, contents), found.driver)!;
+    if (pause?.isNeeded(plan, mayHoldData)) await pause.wait(line, signal);
+    else onWrites(line);
+  }
+
+  /** Details that are slow to get are omitted. */
+  async #inspect(): Promise<StoreContents & { mayHoldData: boolean }> {
     const { plan, found } = this.#options;
-    // An endpoint can be listed more than once to get more connections.
-    const [first = `the ${plan.driver} store`, ...others] = new Set(plan.endpoints.map(formatEndpoint));
-    const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
-    // Custom statements use their own tables, so the driver's table is irrelevant.
-    if (isSqlDialect(found.driver.takesCommands) && hasOnlyCommands(plan)) return where;
-    let isOpen = false;
+    if (usesOwnTables(plan, found.driver)) return { mayHoldData: false };
+    let opened: StoreMaintenance | undefined;
     const asked = this.#use(async (store) => {
-      isOpen = true;
+      opened = store;
       return { place: store.place, keys: await store.countKeys?.() };
     });
     const answer = await inTime(
@@ -109,12 +117,10 @@ export class StoreData {
       countMsMax,
     );
     // If the load's driver cannot connect either, fail with that error before any writes are announced.
-    if (answer === null && !isOpen) await this.#openLoad();
-    const { place, keys } = answer ?? {};
-    const verb = others.length > 0 && place === undefined ? 'hold' : 'holds';
-    const holds =
-      keys === undefined ? '' : `, which ${verb} ${formatCount(keys)} ${keys === 1 ? 'key' : 'keys'}`;
-    return `${where}${place === undefined ? '' : `, ${place}`}${holds}`;
+    if (answer === null && opened === undefined) await this.#openLoad();
+    // A store that is slow to count, or has no estimate yet, is not known to be empty.
+    const canCount = opened === undefined || opened.countKeys !== undefined;
+    return { ...answer, mayHoldData: canCount && answer?.keys !== 0 };
   }
 
   async #claimPrefix(prefix: string): Promise<void> {
@@ -122,11 +128,7 @@ export class StoreData {
       throw error instanceof ConfigurationError ? error : new RkvError(errorLine(error));
     });
     if (found === undefined || this.#options.signal.aborted) return;
-    if (found.length > 0) {
-      const names = found.map((name) => oneLine(name, 100)).join(', ');
-      const message = `would delete existing keys, such as ${names}; choose an unused --key-prefix, or remove --clean-up`;
-      throw new ConfigurationError([{ path: 'cleanUp', message }]);
-    }
+    if (found.length > 0) throw prefixInUse(found);
     this.#ownsPrefix = true;
   }
 
@@ -204,34 +206,18 @@ export class StoreData {
     );
   }
 
-  async #use<T>(use: (maintenance: StoreMaintenance) => Promise<T>): Promise<T> {
-    const { plan, found } = this.#options;
-    const { timeoutMs, concurrentWorkers, driverOptions: settings } = plan;
-    // Remove duplicate endpoints so that their keys are counted once.
-    const endpoints = [...new Map(plan.endpoints.map((one) => [formatEndpoint(one), one])).values()];
-    const maintenance = await found.driver.openMaintenance?.({
-      endpoints,
-      timeoutMs,
-      concurrentWorkers,
-      settings,
-      connections: 'shared',
-    });
-    if (maintenance === undefined) return use({ close: () => {} });
-    try {
-      return await use(maintenance);
-    } finally {
-      await maintenance.close();
-    }
+  #use<T>(use: (maintenance: StoreMaintenance) => Promise<T>): Promise<T> {
+    return withMaintenance({ plan: this.#options.plan, driver: this.#options.found.driver }, use);
   }
 }
 
-function hasOnlyCommands({ operations, preload }: LoadContext['plan']): boolean {
-  return [...operations, ...(preload === undefined ? [] : [preload])].every(
-    ({ command }) => command !== undefined,
-  );
+export function prefixInUse(keys: readonly string[]): ConfigurationError {
+  const names = keys.map((name) => oneLine(name, 100)).join(', ');
+  const message = `would delete existing keys, such as ${names}; choose an unused --key-prefix, or remove --clean-up`;
+  return new ConfigurationError([{ path: 'cleanUp', message }]);
 }
 
-function canListKeys(store: StoreMaintenance): store is StoreMaintenance & ListingStore {
+export function canListKeys(store: StoreMaintenance): store is StoreMaintenance & ListingStore {
   return store.findKeys !== undefined && store.deleteKeys !== undefined;
 }
 

@@ -1,0 +1,53 @@
+// Looks at a store that rkv did not start, on a maintenance connection, to say where a run writes and what is there.
+import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import type { Driver, StoreMaintenance } from '../../config/driver.js';
+import { isSqlDialect } from '../../workload/custom-commands/sql-text.js';
+
+export interface StoreContents {
+  readonly place?: string | undefined;
+  /** Undefined if the store did not say. */
+  readonly keys?: number | undefined;
+}
+
+/** Whether the store was there before the run. Some drivers find theirs without an endpoint, as DynamoDB's does. */
+export function isExistingStore({ cluster, store, endpoints }: BenchPlan, driver: Driver): boolean {
+  return (
+    cluster === undefined && store?.launch === undefined && (endpoints.length > 0 || driver.logsIn === true)
+  );
+}
+
+/** Custom statements use their own tables, so the rows of the driver's table say nothing about them. */
+export function usesOwnTables({ operations, preload }: BenchPlan, driver: Driver): boolean {
+  const all = [...operations, ...(preload === undefined ? [] : [preload])];
+  return isSqlDialect(driver.takesCommands) && all.every(({ command }) => command !== undefined);
+}
+
+/** Calls `use` with an open maintenance connection, and closes it afterwards. */
+export async function withMaintenance<T>(
+  { plan, driver, isDryRun }: { plan: BenchPlan; driver: Driver; isDryRun?: true },
+  use: (maintenance: StoreMaintenance) => Promise<T>,
+): Promise<T> {
+  const { timeoutMs, concurrentWorkers, driverOptions: settings } = plan;
+  // Remove duplicate endpoints so that their keys are counted once.
+  const endpoints = [...new Map(plan.endpoints.map((one) => [formatEndpoint(one), one])).values()];
+  const options = { endpoints, timeoutMs, concurrentWorkers, settings, ...(isDryRun && { isDryRun }) };
+  const maintenance = await driver.openMaintenance?.({ ...options, connections: 'shared' });
+  if (maintenance === undefined) return use({ close: () => {} });
+  try {
+    return await use(maintenance);
+  } finally {
+    await maintenance.close();
+  }
+}
+
+/** Returns text such as `127.0.0.1:6379, db 0, which holds 1,234 keys`. */
+export function describePlace(plan: BenchPlan, { place, keys }: StoreContents = {}): string {
+  // An endpoint can be listed more than once to get more connections.
+  const [first = `the ${plan.driver} store`, ...others] = new Set(plan.endpoints.map(formatEndpoint));
+  const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
+  const verb = others.length > 0 && place === undefined ? 'hold' : 'holds';
+  const holds =
+    keys === undefined ? '' : `, which ${verb} ${formatCount(keys)} ${keys === 1 ? 'key' : 'keys'}`;
+  return `${where}${place === undefined ? '' : `, ${place}`}${holds}`;
+}
