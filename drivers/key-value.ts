@@ -11,6 +11,7 @@ import type {
   StoreMaintenance,
   WorkerOptions,
 } from '../bench/config/driver.js';
+import { RkvError } from '../platform/rkv-error.js';
 
 export type Endpoint = DriverOptions['endpoints'][number];
 export type Failed = Extract<Outcome, { kind: 'failed' }>;
@@ -41,13 +42,21 @@ interface KeyValueDriver extends Omit<Driver, 'open' | 'openTicketed' | 'openMai
   connect(workerId: number, options: DriverOptions): KeyValueStore | Promise<KeyValueStore>;
 }
 
+/** Thrown by `connect` in a dry run instead of creating or changing something. The message describes the place. */
+export class NotOpenedInDryRun extends RkvError {}
+
 /** Creates the driver. Opening it fails if it lists an operation that its store does not implement. */
 export function keyValueDriver({ connect, ...driver }: KeyValueDriver): Driver {
   return {
     ...driver,
     async openMaintenance(options) {
-      const store = await connect(1, options);
-      return { ...store.maintenance, close: () => store.close() };
+      try {
+        const store = await connect(1, options);
+        return { ...store.maintenance, close: () => store.close() };
+      } catch (error) {
+        if (error instanceof NotOpenedInDryRun) return { place: error.message, close: () => {} };
+        throw error;
+      }
     },
     async open(workerId, options) {
       const store = await connect(workerId, options);

@@ -120,8 +120,7 @@ export async function prepareTests(
   const isStarted =
     store === undefined ? isRkv && settings.endpoints === undefined : parseStoreSpec(store).type !== 'url';
   const isEmpty = wantsData || isStarted;
-  const prepared: PreparedTest[] = [];
-  for (const test of left) {
+  const prepare = (test: ChosenTest): Promise<PreparedRun> => {
     const { maxOperations: operations = operationsDefault, keyPrefix } = settings;
     const preload = redisTestData(test, { operations, keyPrefix, isEmpty });
     const base: BenchConfigInput = {
@@ -130,10 +129,15 @@ export async function prepareTests(
     };
     const name = `${settings.name ?? redisBenchmark}-${test.test.name}`;
     const above = wantsData ? { preload: preload ?? false } : {};
-    const prepare = (workload: string) => prepareRun(config, { ...given, workload, name }, base, { above });
-    const plain = await prepare(test.workload);
+    return prepareRun(config, { ...given, workload: test.workload, name }, base, { above });
+  };
+  const prepared: PreparedTest[] = [];
+  for (const test of left) {
+    const plain = await prepare(test);
     const needsTags = test.test.hasSeveralKeys === true && !test.isCluster && (await isOnCluster(plain));
-    const run = needsTags ? await prepare(`${test.workload}:${clusterPart}`) : plain;
+    const run = needsTags
+      ? await prepare({ ...test, isCluster: true, workload: `${test.workload}:${clusterPart}` })
+      : plain;
     prepared.push({ ...run, test });
   }
   return prepared;

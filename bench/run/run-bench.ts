@@ -1,7 +1,6 @@
 // Runs a plan from start to finish. It sets up servers, agents and preloaded records, and delegates the load
 // to MeasuredRun. Servers that it started are always stopped.
 
-import { workloadHash } from '../config/workload-hash.js';
 import { needProxy } from '../faults/planned-fault.js';
 import type { RemoteAgents } from '../load/agents/index.js';
 import { localHost } from '../load/load-threads.js';
@@ -12,11 +11,12 @@ import { StoreProbe } from '../stores/probes/store-probe.js';
 import { FaultProxies } from '../stores/proxy/fault-proxies.js';
 import { startStore } from '../stores/start-store.js';
 import type { StartedStore } from '../stores/started-store.js';
+import { checkRun } from './check-run.js';
 import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js';
-import { checkWorkload } from './prepare-run.js';
-import { RunFiles, writeResults } from './run-files.js';
+import { writeResults } from './run-files.js';
 import { RunVerification } from './run-verification.js';
+import type { OverwritePause } from './store-data/overwrite-pause.js';
 import { StoreData } from './store-data/store-data.js';
 import { warmUpServers } from './warm-up-servers.js';
 
@@ -24,6 +24,8 @@ interface RunBenchOptions extends RunOptions {
   charts: boolean;
   /** Receives the announcement of which keys will be written, before the first write. Defaults to `note`. */
   onWrites?(line: string): void;
+  /** Set if a user is watching, who can cancel a run that would overwrite data. */
+  pause?: OverwritePause | undefined;
   /** Called with the results before the charts are drawn. */
   onMeasured?(outcome: RunOutcome): void;
 }
@@ -36,8 +38,7 @@ interface RunBenchOptions extends RunOptions {
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, onWrites = note } = options;
   checkOwnNetwork(plan);
-  await RunFiles.check(plan);
-  const hash = workloadHash(plan, await checkWorkload(plan));
+  const hash = await checkRun(options);
   // Start the first load thread now, so that it loads its code while the store is being prepared.
   const hasWorkers = plan.agents === undefined && !('object' in found.reference);
   const endSpare = hasWorkers ? startSpareWorker() : undefined;
@@ -66,8 +67,8 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const data = new StoreData({
       ...unmeasured,
       found,
-      // Skip the announcement of writes for a store that rkv started, because it holds no user data.
-      onWrites: store === undefined ? onWrites : () => {},
+      onWrites,
+      pause: options.pause,
       preload: verification?.preloadOptions(served),
     });
     // The warm-up's writes are not in the verified history. A verified run therefore warms up before the

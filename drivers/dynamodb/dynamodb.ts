@@ -20,6 +20,7 @@ import {
   importPackage,
   type KeyValueStore,
   keyValueDriver,
+  NotOpenedInDryRun,
   readSettings,
   reconnectPauseMs,
 } from '../key-value.js';
@@ -113,7 +114,14 @@ async function openTable(workerId: number, options: DriverOptions): Promise<Tabl
     const key = await failover.open(workerId - 1, (index) => {
       const endpoint = endpoints[index];
       const place = endpoint === undefined ? region : placeOf(endpoint);
-      return prepareTable({ sdk, client: clients[index]!, place, workerId, table }).catch((error) => {
+      return prepareTable({
+        sdk,
+        client: clients[index]!,
+        place,
+        workerId,
+        table,
+        isDryRun: options.isDryRun,
+      }).catch((error) => {
         throw openError(error, place, endpoint);
       });
     });
@@ -229,10 +237,18 @@ interface TableOptions {
   place: string;
   workerId: number;
   table: string;
+  isDryRun: boolean | undefined;
 }
 
 /** Creates the table if it is missing, waits until it serves requests, and returns its key. */
-async function prepareTable({ sdk, client, place, workerId, table }: TableOptions): Promise<KeyAttribute> {
+async function prepareTable({
+  sdk,
+  client,
+  place,
+  workerId,
+  table,
+  isDryRun,
+}: TableOptions): Promise<KeyAttribute> {
   const describe = async () => {
     const { Table } = await client.send(new sdk.DescribeTableCommand({ TableName: table }));
     return Table;
@@ -250,6 +266,7 @@ async function prepareTable({ sdk, client, place, workerId, table }: TableOption
     }
   };
   const create = async (): Promise<void> => {
+    if (isDryRun) throw new NotOpenedInDryRun(`in a new table ${table}`);
     console.error(`Creating the table ${table} in DynamoDB (${place}), billed by request ...`);
     await client
       .send(

@@ -1,13 +1,20 @@
 // The common part of drivers whose store runs inside the load generator and keeps its data on disk: lmdb, sqlite and leveldb.
 // Each load thread opens the store once for all of its workers. Whether several threads may do so depends on the store.
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import type { z } from 'zod';
 import type { Driver, DriverOptions } from '../../bench/config/driver.js';
-import { endpointOf, type Failed, type KeyValueStore, keyValueDriver, readSettings } from '../key-value.js';
+import {
+  endpointOf,
+  type Failed,
+  type KeyValueStore,
+  keyValueDriver,
+  NotOpenedInDryRun,
+  readSettings,
+} from '../key-value.js';
 import { sharedStores } from './shared-store.js';
 
 interface EmbeddedDriver<Settings extends z.ZodObject> {
@@ -31,6 +38,9 @@ export function embeddedDriver<Settings extends z.ZodObject>({
     operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
     async connect(workerId, options) {
       const path = pathOf(name, workerId, options);
+      // Opening a store creates it if it is missing, and otherwise writes its lock and log files.
+      if (options.isDryRun)
+        throw new NotOpenedInDryRun(existsSync(path) ? 'an existing store' : 'a new store');
       return share(path, options, async () => open(path, readSettings(name, schema, options), options));
     },
   });

@@ -19,6 +19,7 @@ import {
   importPackage,
   type KeyValueStore,
   keyValueDriver,
+  NotOpenedInDryRun,
   readSettings,
   reconnectPauseMs,
 } from '../key-value.js';
@@ -66,7 +67,12 @@ async function openStore(workerId: number, options: DriverOptions): Promise<KeyV
     const opened = await connect(endpoints, settings, options);
     connection = opened;
     const admin = new Kvm(opened);
-    const hasDirect = await prepareBucket(admin, { server: placeOf(endpoint), workerId, settings });
+    const hasDirect = await prepareBucket(admin, {
+      server: placeOf(endpoint),
+      workerId,
+      settings,
+      isDryRun: options.isDryRun,
+    });
     const allow_direct = hasDirect && options.authoritativeReads !== true;
     const measured = new Kvm(jetstreamWithTimeout(opened, options.timeoutMs));
     return {
@@ -176,12 +182,16 @@ interface BucketOptions {
   server: string;
   workerId: number;
   settings: Settings;
+  isDryRun: boolean | undefined;
 }
 
 const streamNotFound = 10_059;
 
 /** Creates the bucket if it is missing. Returns whether it allows direct reads, which any replica may answer. */
-async function prepareBucket(kvm: Kvm, { server, workerId, settings }: BucketOptions): Promise<boolean> {
+async function prepareBucket(
+  kvm: Kvm,
+  { server, workerId, settings, isDryRun }: BucketOptions,
+): Promise<boolean> {
   const { bucket: name, storage, replicas } = settings;
   const status = async () => (await kvm.open(name)).status();
   const exists = (): Promise<boolean> =>
@@ -190,6 +200,7 @@ async function prepareBucket(kvm: Kvm, { server, workerId, settings }: BucketOpt
       (error: { code?: number }) => (error.code === streamNotFound ? false : Promise.reject(error)),
     );
   const create = async (): Promise<void> => {
+    if (isDryRun) throw new NotOpenedInDryRun(`in a new bucket ${name}`);
     await kvm.create(name, { history: 1, storage: storage ?? 'file', replicas: replicas ?? 1 });
     console.error(`Created the bucket ${name} on ${server}.`);
   };

@@ -6,6 +6,7 @@ import type { RunWatch } from '../../report/live/run-watch.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
 import { runBench } from '../../run/run-bench.js';
+import { OverwritePause } from '../../run/store-data/overwrite-pause.js';
 import { measuredFiles } from './measured-files.js';
 import { type SubjectRecord, subjectFileName } from './subject-record.js';
 
@@ -39,6 +40,7 @@ export class Series {
   readonly signal: AbortSignal;
   /** Prints a progress message, unless `--quiet` is set. */
   readonly note: (line: string) => void;
+  readonly pause = OverwritePause.inTerminal();
   readonly #parts: SeriesParts;
   readonly #announced = new Set<string>();
 
@@ -67,6 +69,7 @@ export class Series {
       signal,
       watch,
       live: undefined,
+      pause: this.pause,
       charts: choices.charts ?? false,
       strict: choices.strict ?? false,
       note: choices.note ?? (() => {}),
