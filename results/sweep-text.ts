@@ -52,6 +52,10 @@ export function shownMetrics({ cells, mainMetric }: Pick<Sweep, 'cells' | 'mainM
   return [mainMetric, ...shown.filter((metric) => metric !== mainMetric)];
 }
 
+export function metricTitle({ slo }: Pick<Sweep, 'slo'>, metric: SweepMetric): string {
+  return slo === undefined ? metricTexts[metric].title : `Capacity within ${listed(slo)}`;
+}
+
 /** Returns the sweep's name, or a title such as `redis vs. valkey by workers`. */
 export function sweepTitle({ name, stores, parameters }: MeasuredSweep): string {
   const labels =
@@ -119,7 +123,7 @@ export function sweepTable(sweep: Sweep): string[][] {
   };
   const withMargin = (texts: string[], margin: string): string[] => texts.toSpliced(1, 0, margin);
   const headings = withMargin(
-    metrics.map((metric) => metricTexts[metric].heading),
+    metrics.map((metric) => (sweep.slo === undefined ? metricTexts[metric].heading : 'capacity')),
     '±',
   );
   return [
@@ -131,7 +135,9 @@ export function sweepTable(sweep: Sweep): string[][] {
         metrics.map((metric) => valueText(cell, metric)),
         marginText(cell.estimates[mainMetric]),
       ),
-      cell.verdict === 'FAILED' && cell.errors === 0 ? '–' : cell.errors.toLocaleString('en-US'),
+      (cell.verdict === 'FAILED' || sweep.slo !== undefined) && cell.errors === 0
+        ? '–'
+        : cell.errors.toLocaleString('en-US'),
       cell.runs < sweep.repeats ? `${cell.verdict}, ${cell.runs} of ${sweep.repeats} runs` : cell.verdict,
     ]),
   ];
@@ -192,6 +198,9 @@ export function methodText(sweep: MeasuredSweep): string[] {
   return [
     `${design}. Each repeat visits every point and store once, in alternating order, so that drift affects all stores alike.`,
     `Values are geometric means over the repeats (arithmetic for the miss ratio), with ${level} confidence intervals. Latencies are response times of all operations together. Bytes per key are the store's own count: memory for in-memory stores, and disk space for the others.`,
+    ...(sweep.slo
+      ? [`Each repeat is a search for the highest offered rate that meets ${listed(sweep.slo)}.`]
+      : []),
     ...(stores.length > 1 ? [ranking] : []),
   ];
 }

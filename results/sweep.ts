@@ -42,6 +42,8 @@ const runSchema = z.object({
   flaws: z.array(flawSchema).optional(),
   /** Whether the store counted its data in memory or on disk. Sizes of different kinds are not ranked together. */
   dataIn: z.string().optional(),
+  /** For a capacity, the logarithm of the lowest failing rate divided by the highest passing one. */
+  resolution: z.number().optional(),
   /** The number of failed operations. */
   errors: index.nullable(),
   /** The run's thresholds, guarantees and other requested checks. */
@@ -141,6 +143,8 @@ export const sweepSchema = z.object({
   mainMetric: metricSchema,
   /** The load that all points share, as one line. */
   load: z.string(),
+  /** Set by `--slo`. Each run is then a search, and its `ops_per_second` is the highest rate that met the SLO. */
+  slo: z.array(z.string()).optional(),
   /** The machine and the versions of rkv and Node.js, by name. */
   environment: z.record(z.string(), z.string()),
   /** The number of failed runs that `--resume` discarded and ran again. */

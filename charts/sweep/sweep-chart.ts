@@ -9,7 +9,7 @@ import {
   type SweepMetric,
   sweepVerdicts,
 } from '../../results/sweep.js';
-import { metricTexts, shownMetrics } from '../../results/sweep-text.js';
+import { metricTexts, metricTitle, shownMetrics } from '../../results/sweep-text.js';
 import { conclusionWarning } from '../describe-run.js';
 import { fitText, textWidth } from '../font.js';
 import type { PageFact } from '../page/page-run.js';
@@ -38,7 +38,7 @@ export function sweepCharts(sweep: Sweep): SweepChart[] {
     });
   const metrics = shownMetrics(sweep);
   const [main = [], ...others] = metrics.map((metric) => {
-    const { file, title } = metricTexts[metric];
+    const [{ file }, title] = [metricTexts[metric], metricTitle(sweep, metric)];
     return across === undefined
       ? paged(file, title, (page) => barChart(page, metric))
       : paged(file, `${title} by ${across.name}`, (page) => metricChart(page, metric, across));

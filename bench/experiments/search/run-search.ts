@@ -10,6 +10,16 @@ import { trialOf } from './judge-trial.js';
 import { boundTrials, nextStep, type SearchSettings, type Step } from './next-step.js';
 import type { Trial } from './trial.js';
 
+export const searchDefaults = {
+  from: 1000,
+  to: 10_000_000,
+  repeats: 3,
+  precision: 0.05,
+  confidence: 0.95,
+  trialDuration: '10s',
+  trialWarmUp: '2s',
+} as const;
+
 export interface SearchReport {
   readonly slo: readonly string[];
   readonly settings: SearchSettings;

@@ -11,7 +11,7 @@ import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
 import { runSeries } from '../series/run-series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { interruptedSearch } from './conclude-search.js';
-import { runSearch, trialMs } from './run-search.js';
+import { runSearch, searchDefaults, trialMs } from './run-search.js';
 import { earlierTrials, searchHash } from './saved-search.js';
 import { searchText, trialLine } from './search-text.js';
 
@@ -24,10 +24,7 @@ interface SearchArguments extends RunArguments {
   resume?: string | undefined;
 }
 
-/** Defaults for each trial. */
-const trialDuration = '10s';
-const trialWarmUp = '2s';
-const confidence = 0.95;
+const { trialDuration, trialWarmUp, confidence } = searchDefaults;
 
 export const searchCommand: CommandModule<object, SearchArguments> = {
   command: 'search',
@@ -56,16 +53,20 @@ function options(yargs: Argv): Argv {
       describe:
         'SLO that a rate must meet; may be repeated. The store must also serve 98% of the offered rate',
     })
-    .option('from', { ...text, default: '1000', describe: 'First rate to try, in operations per second' })
-    .option('to', { ...text, default: '10000000', describe: 'Highest rate to try' })
+    .option('from', {
+      ...text,
+      default: `${searchDefaults.from}`,
+      describe: 'First rate to try, in operations per second',
+    })
+    .option('to', { ...text, default: `${searchDefaults.to}`, describe: 'Highest rate to try' })
     .option('repeats', {
       ...text,
-      default: '3',
+      default: `${searchDefaults.repeats}`,
       describe: 'Trials per rate, an odd number; the majority decides',
     })
     .option('precision', {
       ...text,
-      default: '5%',
+      default: `${searchDefaults.precision * 100}%`,
       describe: 'Stop searching once the capacity is known to within this percentage',
     })
     .option('resume', { ...text, describe: 'Continue the search in this folder' })

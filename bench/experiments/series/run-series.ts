@@ -33,7 +33,7 @@ type SeriesKind = keyof typeof kinds;
 
 export interface SeriesRequest {
   readonly kind: SeriesKind;
-  readonly given: Pick<RunArguments, 'quiet' | 'charts' | 'junit' | 'ui'> & { resume?: string | undefined };
+  readonly given: Pick<RunArguments, 'quiet' | 'charts' | 'junit' | 'ui' | 'verbose'> & { resume?: string | undefined };
   readonly needs: SeriesNeeds;
   /** The results folder, in which the series gets a subfolder. */
   readonly base: string;
@@ -70,7 +70,8 @@ export async function runSeries(
     if (hasFolder) await mkdir(folder, { recursive: true });
     end = await untilInterrupted((interrupted) => {
       const signal = page === undefined ? interrupted : AbortSignal.any([interrupted, page.stopSignal]);
-      return measure(new Series({ folder, signal, subject, isResumable, watch: page, note, warn }));
+      const isVerbose = given.verbose === true;
+      return measure(new Series({ folder, signal, subject, isResumable, isVerbose, watch: page, note, warn }));
     });
   } finally {
     page?.close();

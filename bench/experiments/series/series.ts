@@ -1,3 +1,4 @@
+import { renderReport } from '../../report/terminal/console-report.js';
 import { join } from 'node:path';
 import { reasonOfFailure } from '../../../platform/file-failure.js';
 import { writeWholeFile } from '../../../results/write-whole-file.js';
@@ -22,6 +23,8 @@ interface SeriesParts {
   /** Whether `--resume` can continue the series, which then saves its subject. */
   readonly isResumable: boolean;
   readonly watch: RunWatch | undefined;
+  /** Whether to print the full report of every run, as `--verbose` asks. */
+  readonly isVerbose: boolean;
   note(line: string): void;
   warn(line: string): void;
 }
@@ -60,7 +63,7 @@ export class Series {
   /** Like `run`, but resolves with what an interrupted run has measured. */
   async runOrPart(run: SeriesRun, choices: RunChoices = {}): Promise<RunOutcome | undefined> {
     const { plan, found } = run;
-    const { signal, subject, watch, warn } = this.#parts;
+    const { signal, subject, watch, isVerbose, warn } = this.#parts;
     if (signal.aborted) return undefined;
     await this.checkUnchanged(run);
     const outcome = await runBench({
@@ -75,7 +78,9 @@ export class Series {
       note: choices.note ?? (() => {}),
       onWrites: choices.note ?? ((line) => this.announceWrites(run, line)),
     });
-    if (outcome !== undefined) subject.checkRun(plan, outcome.results, warn);
+    if (outcome === undefined) return undefined;
+    subject.checkRun(plan, outcome.results, warn);
+    if (isVerbose) this.note(`${renderReport(outcome.results, outcome.folder, { verbose: true })}\n`);
     return outcome;
   }
 

@@ -1,4 +1,5 @@
 // Plans a sweep from its flags and configuration file. Every store is checked at every point before anything runs.
+
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
@@ -7,12 +8,13 @@ import type { MeasuredSweep } from '../../../results/sweep.js';
 import { cellName } from '../../../results/sweep-text.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import { readLayer } from '../../config/config-layer.js';
-import type { BenchFlags } from '../../config/flags.js';
+import { type BenchFlags, flagText, modeFlags } from '../../config/flags.js';
 import { parseStoreSpec } from '../../config/plan-store.js';
 import { configOf } from '../../config/recorded-settings.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import { searchDefaults } from '../search/run-search.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { loadFacts, redacted, sharedLoad } from './describe-sweep.js';
 import {
@@ -41,6 +43,8 @@ export interface SweepRequest {
   readonly flags: BenchFlags;
   readonly vary: readonly string[];
   readonly repeats: string | undefined;
+  /** If set, each store's capacity is searched for. */
+  readonly slo?: readonly string[] | undefined;
 }
 
 export interface SweepPlan
@@ -53,11 +57,12 @@ export interface SweepPlan
   /** Whether the load fills a cache with `get_or_put`. */
   readonly isCacheLoad: boolean;
   readonly needs: SeriesNeeds;
+  readonly slo: SweepRequest['slo'];
   /**
    * Builds the plan for one run. Plans are rebuilt on demand instead of stored, so that memory does not grow
-   * with the sweep.
+   * with the sweep. `rate` is the offered rate of a search's trial.
    */
-  prepare(point: number, store: number): Promise<PreparedRun>;
+  prepare(point: number, store: number, rate?: number): Promise<PreparedRun>;
 }
 
 const storeList = z.union([z.string().transform((one) => [one]), z.array(z.string())]).optional();
@@ -76,33 +81,39 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
   for (const { path, message } of parsed.error?.issues ?? [])
     problems.push({ path: path.join('.'), message });
   const { store = [], stores = [], vary = {}, repeats: fileRepeats, ...settings } = parsed.data ?? {};
-  const { flags } = request;
+  const { flags, slo } = request;
   // As in `bench run`, an endpoint on the command line replaces the file's store.
   const specs = flags.store ?? (flags.endpoint === undefined ? [...store, ...stores] : []);
   const labels = readLabels(specs, problems);
   const placeholders = placeholdersOf(specs);
   const parameters = readParameters({ texts: request.vary, lists: vary, placeholders, flags }, problems);
   const repeats = Number(request.repeats ?? fileRepeats ?? defaultRepeats);
+  if (slo !== undefined) problems.push(...searchProblems(flags, parameters));
   if (problems.length === 0) problems.push(...sizeProblems(specs.length, parameters, repeats));
   if (problems.length > 0) throw new ConfigurationError(problems);
 
   const config = await ResolvedConfig.from(settings as BenchConfigInput);
   const points = pointsOf(parameters);
-  const prepare = (point: number, storeIndex: number): Promise<PreparedRun> => {
+  const prepare = (point: number, storeIndex: number, rate: number = searchDefaults.from) => {
     const spec = specs[storeIndex];
     const own = settingsAt(flags, parameters, points[point]!);
     const chosen = spec === undefined ? {} : { store: [fillPlaceholders(spec, parameters, points[point]!)] };
     const base = sweepDefaults({ ...settings, ...definedOnly(own.flags), ...own.above });
-    return prepareRun(config, { ...own.flags, ...chosen }, base, { above: own.above });
+    const trial = slo && { rate: `${rate}`, threshold: [...slo] };
+    const defaults = slo === undefined ? base : { ...base, ...trialDefaults };
+    return prepareRun(config, { ...own.flags, ...chosen, ...trial }, defaults, { above: own.above });
   };
   const shown = parameters.map(({ name, values }) => ({ name, values: shownValues(values) }));
   const grid = { parameters: shown, points: pointsOf(shown) as string[][] };
-  const { drivers, ...checked } = await checkCells(grid, labels, prepare);
+  const { drivers, loads, ...checked } = await checkCells(grid, labels, prepare);
   for (const note of file.notes) checked.needs.notes.add(note);
   const label = drivers.length === 1 ? drivers[0]! : 'store';
   return {
     ...grid,
     ...checked,
+    load: sharedLoad(slo ? loads.map((load) => ({ ...load, mode: 'rates chosen by a search' })) : loads),
+    plannedMs: checked.plannedMs.map((ms) => (slo ? ms * expectedTrials : ms)),
+    slo,
     repeats,
     prepare,
     stores:
@@ -110,6 +121,20 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
         ? [{ label, spec: `--driver ${drivers.join(', ')}`, facts: {} }]
         : specs.map((spec, i) => ({ label: labels[i]!, spec: redacted(spec), facts: {} })),
   };
+}
+
+/** With too few workers, a search finds the capacity of its connections instead of the store's. */
+const trialDefaults = { concurrentWorkers: 64, warmUp: searchDefaults.trialWarmUp } as const;
+/** The typical length of a search, for the estimated time. */
+const expectedTrials = 15;
+
+function searchProblems(flags: BenchFlags, parameters: readonly Parameter[]): ConfigurationProblem[] {
+  return [...modeFlags, 'threshold' as const]
+    .filter((name) => flags[name] !== undefined || parameters.some(({ flag }) => flag === name))
+    .map((name) => ({
+      path: flagText(name),
+      message: 'cannot be combined with --slo, whose search chooses the rates and the limits; remove it',
+    }));
 }
 
 /**
@@ -242,7 +267,7 @@ async function checkCells(
     ...summary,
     plannedMs,
     planHash,
-    load: sharedLoad(loads),
+    loads,
     needs,
     drivers: [...drivers],
   };

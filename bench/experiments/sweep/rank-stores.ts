@@ -119,6 +119,8 @@ function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
   const variance = logs.reduce((sum, one) => sum + (one - center) ** 2, 0) / (logs.length - 1);
   const { unit, statistic } = sweepMetrics[metric];
   const rounding = unit === 'ms' ? (latencyStepMs / 2 / Math.exp(center)) ** 2 : 0;
+  // A search can end on the same rate in every repeat, so its error does not shrink with their number.
+  const searchStep = (Math.max(...runs.map(({ resolution = 0 }) => resolution)) ** 2 / 12) * logs.length;
   const { point, store, dataIn } = runs[0];
   const claim = { metric: wholeRunMetric(statistic), is: 'bad' } as const;
   return [
@@ -127,7 +129,7 @@ function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
       store,
       count: logs.length,
       mean: center,
-      variance: variance + rounding,
+      variance: variance + rounding + searchStep,
       isFlattered: runs.some(({ unreliable }) => unreliable.includes(metric)),
       kind: metric === 'store_bytes_per_key' ? dataIn : undefined,
       isExcused: (rival) =>

@@ -1,7 +1,7 @@
 // Runs a planned sweep. sweep.json and sweep.csv are replaced after every run, so a sweep that is interrupted or killed
 // loses only the run in progress.
 
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { RkvError } from '../../../platform/rkv-error.js';
 import { counted } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
@@ -20,14 +20,15 @@ import { fileLabel } from '../../../results/tables.js';
 import { formatDurationMs } from '../../../results/text/formats.js';
 import { ResultsFolderError } from '../../report/files/index.js';
 import { turns } from '../interleave.js';
-import { progressText } from '../series/progress-text.js';
 import { readSavedState, resumeRefused } from '../series/run-series.js';
 import type { Series } from '../series/series.js';
 import { SubjectChangedError } from '../series/subject-record.js';
 import { analyzeSweep } from './analyze-sweep.js';
 import { environmentOf, redacted, storeFacts } from './describe-sweep.js';
+import { measureCapacity } from './measure-capacity.js';
+import { type MeasuredTurn, measureRun, type Turn, type TurnContext } from './measured-turn.js';
 import type { SweepPlan } from './plan-sweep.js';
-import { failedRow, measuredRow, type RunResult } from './run-row.js';
+import { failedRow } from './run-row.js';
 import { sweepCsv } from './sweep-csv.js';
 
 const confidence = 0.95;
@@ -42,12 +43,8 @@ const expectedOverheadMs = 1500;
  */
 const factValuesMax = 8;
 
-interface Turn extends Pick<SweepRun, 'point' | 'store' | 'repeat'> {
-  readonly storeIndex: number;
-}
-
 export function newSweep(plan: SweepPlan, command: string): MeasuredSweep {
-  const { name, planHash, stores, parameters, points, repeats, load } = plan;
+  const { name, planHash, stores, parameters, points, repeats, load, slo } = plan;
   return {
     schemaVersion: 1,
     // The id is the name of the folder, which is created later.
@@ -62,6 +59,7 @@ export function newSweep(plan: SweepPlan, command: string): MeasuredSweep {
     repeats,
     confidence,
     load,
+    ...(slo && { slo: [...slo] }),
     mainMetric: mainMetricOf(plan, []),
     environment: {},
     retriedRuns: 0,
@@ -107,7 +105,7 @@ export function planText(plan: SweepPlan, sweep: MeasuredSweep): string {
   const left = remaining.length < plannedRuns(sweep) ? `, ${remaining.length} still to do` : '';
   const extras = plan.plannedMs.includes(0) ? ' plus the time that the operations take' : '';
   const time = timeText(plan, remaining, expectedOverheadMs);
-  return `${design} = ${counted(plannedRuns(sweep), 'run')}${left}, about ${time}${extras}`;
+  return `${design} = ${plan.slo ? `${plannedRuns(sweep)} searches` : counted(plannedRuns(sweep), 'run')}${left}, about ${time}${extras}`;
 }
 
 function timeText({ plannedMs }: SweepPlan, remaining: readonly Turn[], overheadMs: number): string {
@@ -121,7 +119,8 @@ function timeText({ plannedMs }: SweepPlan, remaining: readonly Turn[], overhead
  * loop, and otherwise throughput. Throughput says little in an open loop, because it is the same for every
  * store that keeps up.
  */
-function mainMetricOf({ isCacheLoad, isOpenLoop }: SweepPlan, runs: readonly SweepRun[]): SweepMetric {
+function mainMetricOf({ isCacheLoad, isOpenLoop, slo }: SweepPlan, runs: readonly SweepRun[]): SweepMetric {
+  if (slo !== undefined) return 'ops_per_second';
   const misses = runs.flatMap(({ values }) => values.miss_ratio ?? []);
   if (isCacheLoad && Math.max(...misses) - Math.min(...misses) > 0.02) return 'miss_ratio';
   return isOpenLoop ? 'p99_ms' : 'ops_per_second';
@@ -151,25 +150,21 @@ export async function runSweep(series: Series, options: SweepOptions): Promise<S
   const startMs = performance.now();
   let plannedMs = 0;
   for (const [position, { storeIndex, ...turn }] of remaining.entries()) {
-    let row: RunResult;
-    let progress: string;
-    try {
-      const prepared = await plan.prepare(turn.point, storeIndex);
+    const measured = await measureTurn({
+      series,
+      plan,
+      sweep,
+      turn: { ...turn, storeIndex },
       // The runs are nested too deeply for `bench runs` and `bench history` to find them. That is intended,
       // because the runs have different loads.
-      const testDir = join(folder, 'runs', `point-${turn.point + 1}`, storeFolder(sweep.stores, storeIndex));
-      const run = { ...prepared, label: turn.store, plan: { ...prepared.plan, testDir } };
-      const outcome = await series.run(run, { charts: options.runCharts });
-      if (outcome === undefined) break;
-      row = measuredRow(outcome.results, relative(folder, outcome.folder));
-      progress = `${progressText(outcome.results)}${row.verdict === 'VALID' ? '' : `, ${row.verdict}`}`;
-      if (row.verdict !== 'FAILED') sweep = withFacts(sweep, storeIndex, outcome.results);
-    } catch (error) {
-      if (!isFailureOfRun(error)) throw error;
-      if (signal.aborted) break;
-      row = failedRow(error.message);
-      progress = `FAILED: ${redacted(error.message)}`;
-    }
+      folder: join(folder, 'runs', `point-${turn.point + 1}`, storeFolder(sweep.stores, storeIndex)),
+      charts: options.runCharts,
+    });
+    if (measured === undefined) break;
+    const { row, results } = measured;
+    const verdict = row.verdict === 'VALID' ? '' : `, ${row.verdict}`;
+    const progress = results === undefined ? `FAILED: ${measured.progress}` : measured.progress + verdict;
+    if (results !== undefined && row.verdict !== 'FAILED') sweep = withFacts(sweep, storeIndex, results);
     const runs = [...sweep.runs, { ...turn, ...row }];
     sweep = await save(
       series,
@@ -211,6 +206,17 @@ function withFacts(sweep: Sweep, storeIndex: number, results: Results): Sweep {
     stores: sweep.stores.with(storeIndex, { ...store, facts }),
     environment: environmentOf(results),
   };
+}
+
+/** Resolves with undefined after an interruption. */
+async function measureTurn(context: TurnContext): Promise<MeasuredTurn | undefined> {
+  try {
+    return await (context.plan.slo === undefined ? measureRun : measureCapacity)(context);
+  } catch (error) {
+    if (!isFailureOfRun(error)) throw error;
+    if (context.series.signal.aborted) return undefined;
+    return { row: failedRow(error.message), progress: redacted(error.message) };
+  }
 }
 
 /** Whether the sweep can go on after this error. */

@@ -2,7 +2,14 @@
 // how much.
 import { counted, percent } from '../../../results/format.js';
 import type { Gap, Ranking, Sweep, SweepCell, SweepMetric } from '../../../results/sweep.js';
-import { isLead, listed, metricTexts, pointName, shownMetrics } from '../../../results/sweep-text.js';
+import {
+  isLead,
+  listed,
+  metricTexts,
+  metricTitle,
+  pointName,
+  shownMetrics,
+} from '../../../results/sweep-text.js';
 import { isUsable } from './rank-stores.js';
 import { lossSentences } from './sweep-faults.js';
 
@@ -25,7 +32,7 @@ export function sweepAnswer(sweep: RankedSweep): string[] {
           ? [rangeSentence(sweep, measured, metric)]
           : rankingSentences(sweep, metric);
     const losses = metric === sweep.mainMetric ? lossSentences(sweep) : [];
-    return `${metricTexts[metric].title}: ${[...sentences, ...losses].join(' ')}`;
+    return `${metricTitle(sweep, metric)}: ${[...sentences, ...losses].join(' ')}`;
   });
 }
 

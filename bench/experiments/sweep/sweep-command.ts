@@ -18,6 +18,7 @@ interface SweepArguments extends RunArguments {
   vary?: string[] | undefined;
   repeats?: string | undefined;
   resume?: string | undefined;
+  slo?: string[] | undefined;
   dryRun: boolean;
   markdown: boolean;
   runCharts: boolean;
@@ -35,7 +36,10 @@ export const sweepCommand: CommandModule<object, SweepArguments> = {
 function options(yargs: Argv): Argv {
   const text = { type: 'string', requiresArg: true } as const;
   const off = { type: 'boolean', default: false } as const;
-  const own = yargs.group(['vary', 'repeats', 'dry-run', 'resume', 'markdown', 'run-charts'], 'Sweep:');
+  const own = yargs.group(
+    ['vary', 'slo', 'repeats', 'dry-run', 'resume', 'markdown', 'run-charts'],
+    'Sweep:',
+  );
   return declareFlags(own, {
     help: {
       store:
@@ -54,6 +58,12 @@ function options(yargs: Argv): Argv {
       array: true,
       describe:
         'NAME=a,b,c: the values of a flag, or of a {NAME} placeholder in a store; may be repeated. Separate values that contain commas with semicolons',
+    })
+    .option('slo', {
+      ...text,
+      array: true,
+      describe:
+        "Report each store's capacity: the highest rate that meets this SLO, such as 'p99 < 2ms'; may be repeated",
     })
     .option('repeats', { ...text, describe: `Runs of each store at each point (default ${defaultRepeats})` })
     .option('dry-run', { ...off, describe: 'Check every point and print the plan, without running anything' })
@@ -79,8 +89,8 @@ function options(yargs: Argv): Argv {
 
 async function sweep(given: SweepArguments): Promise<number> {
   checkArguments(given);
-  const { config, vary = [], repeats, resume, strict, runCharts } = given;
-  const plan = await planSweep({ config, flags: given, vary, repeats });
+  const { config, vary = [], repeats, slo, resume, strict, runCharts } = given;
+  const plan = await planSweep({ config, flags: given, vary, repeats, slo });
   const command = commandLine(process.argv.slice(2));
   const start = resume === undefined ? newSweep(plan, command) : await resumedSweep(plan, resume, command);
   const { needs, base, name } = plan;

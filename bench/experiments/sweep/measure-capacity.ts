@@ -1,0 +1,69 @@
+// Measures a cell of `sweep --slo`: one search for the highest rate that meets the SLO.
+import { mkdir } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import type { Results } from '../../../results/schema.js';
+import type { MeasuredSweep } from '../../../results/sweep.js';
+import { newRunId } from '../../report/files/index.js';
+import { formatMetric } from '../../statistics/index.js';
+import { type ConcludedSearch, runSearch, searchDefaults, trialMs } from '../search/run-search.js';
+import type { MeasuredTurn, TurnContext } from './measured-turn.js';
+import type { RunResult } from './run-row.js';
+
+/** A repeat starts at this share of the cell's last capacity, which saves the trials far below it. */
+const restartShare = 0.7;
+
+export async function measureCapacity(context: TurnContext): Promise<MeasuredTurn | undefined> {
+  const { series, plan, sweep, turn } = context;
+  const folder = join(context.folder, `search-${newRunId()}`);
+  const { from, to, repeats, precision, confidence } = searchDefaults;
+  const settings = { from: lastCapacity(sweep, turn) * restartShare || from, to, repeats, precision };
+  const inSweep = relative(series.folder, folder);
+  let results: Results | undefined;
+  const search = await runSearch({
+    start: { slo: plan.slo!, settings, confidence, workload: plan.planHash },
+    earlier: [],
+    runAt: async (rate, boundBefore) => {
+      const { plan: trial, found } = await plan.prepare(turn.point, turn.storeIndex, rate);
+      const own = { durationMs: trialMs({ ...trial, rate, boundBefore }), testDir: join(folder, 'trials') };
+      const outcome = await series.run({ label: turn.store, plan: { ...trial, ...own }, found });
+      results = outcome?.results;
+      return outcome;
+    },
+    onTrial: () => {},
+    save: async (state) => {
+      await mkdir(folder, { recursive: true });
+      await series.save(join(inSweep, 'search.json'), state);
+    },
+  });
+  if (search === undefined) return undefined;
+  const row = capacityRow(search, inSweep);
+  const capacity = row.values.ops_per_second;
+  const progress = capacity === undefined ? row.reason! : `serves ${formatMetric(capacity, 'rate')}`;
+  return { row, results, progress };
+}
+
+function lastCapacity({ runs }: MeasuredSweep, { point, store }: TurnContext['turn']): number {
+  return runs.findLast((run) => run.point === point && run.store === store)?.values.ops_per_second ?? 0;
+}
+
+/**
+ * The capacity is the highest rate that met the SLO. The row has no other metric, because the stores' latencies
+ * and costs were measured at different rates.
+ */
+export function capacityRow({ end, trials, conclusion }: ConcludedSearch, folder: string): RunResult {
+  const checks = conclusion.checks.filter(({ required }) => required);
+  const row = { folder, unreliable: [], errors: null, checks };
+  const unmet = checks.find(({ outcome }) => outcome !== 'passed');
+  if (unmet !== undefined || end?.holds === undefined)
+    return { ...row, verdict: 'INVALID', reason: `${unmet?.name}: ${unmet?.reason}`, values: {} };
+  const values = { ops_per_second: end.holds };
+  if (end.kind === 'done' && end.fails !== undefined)
+    return { ...row, verdict: 'VALID', values, resolution: Math.log(end.fails / end.holds) };
+  const highest = formatMetric(Math.max(...trials.map(({ rate }) => rate)), 'rate');
+  return {
+    ...row,
+    verdict: 'GENERATOR-BOUND',
+    reason: `the load generator was the limit at ${highest}`,
+    values,
+  };
+}

@@ -1,0 +1,47 @@
+// A turn of a sweep measures one store at one point once. This file has the plain way to do that: a single run.
+import { relative } from 'node:path';
+import type { Results } from '../../../results/schema.js';
+import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
+import { progressText } from '../series/progress-text.js';
+import type { Series } from '../series/series.js';
+import type { SweepPlan } from './plan-sweep.js';
+import { measuredRow, type RunResult } from './run-row.js';
+
+export interface Turn extends Pick<SweepRun, 'point' | 'store' | 'repeat'> {
+  readonly storeIndex: number;
+}
+
+export interface TurnContext {
+  readonly series: Series;
+  readonly plan: SweepPlan;
+  /** The sweep so far. */
+  readonly sweep: MeasuredSweep;
+  readonly turn: Turn;
+  /** The folder that holds all repeats of this store at this point. */
+  readonly folder: string;
+  /** Whether to draw the charts of the run. */
+  readonly charts: boolean;
+}
+
+export interface MeasuredTurn {
+  readonly row: RunResult;
+  /** The run that describes the store, if there is one. */
+  readonly results?: Results | undefined;
+  /** The result in a few words, for the progress line. */
+  readonly progress: string;
+}
+
+/** Resolves with undefined after an interruption. */
+export async function measureRun(context: TurnContext): Promise<MeasuredTurn | undefined> {
+  const { series, plan, turn, folder, charts } = context;
+  const prepared = await plan.prepare(turn.point, turn.storeIndex);
+  const run = { ...prepared, label: turn.store, plan: { ...prepared.plan, testDir: folder } };
+  const outcome = await series.run(run, { charts });
+  if (outcome === undefined) return undefined;
+  const { results } = outcome;
+  return {
+    row: measuredRow(results, relative(series.folder, outcome.folder)),
+    results,
+    progress: progressText(results),
+  };
+}
