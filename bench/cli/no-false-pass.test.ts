@@ -212,7 +212,7 @@ describe.each(['rate', 'p99'] as const)('conclusions about %s', (statistic) => {
         // As a baseline, the run must prove how good it is for a failure, and must not be understated for a pass.
         expect(outcomeOf(run, slower) === 'failed').toBe(canPass);
         if (!canFail || row.isUnusable) expect(outcomeOf(run, faster)).toBe('inconclusive');
-        if (row[statistic] === 'both' && !row.isUnusable) expect(outcomeOf(run, faster)).toBe('passed');
+        if (row[statistic] === 'both' && !row.isUnusable && row.code !== 'keys-ran-out') expect(outcomeOf(run, faster)).toBe('passed');
       });
 
       test('sweep', () => {

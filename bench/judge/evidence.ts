@@ -56,10 +56,13 @@ export function blockingFlaws(results: Results, claim: Claim, given: Limits): Fl
   // No latency is below the fastest operation, and no response time is below its service time.
   if ((measured({ ...metric, time: 'service', statistic: 'min' }) ?? 0) > bound) return [];
   const service: Metric = { ...metric, time: 'service' };
+  // A busy machine slows replies down, but it does not explain replies that never came.
+  const hasTimedOut = flawsOf(results, given, service).some(({ code }) => code === 'lower-bound');
+  const excuses = flaws.filter(({ cause }) => !(hasTimedOut && cause === 'machine'));
   const isSlowAnyway =
     (measured(service) ?? 0) > bound &&
-    !flaws.some((flaw) => couldProduce(flaw, { ...claim, metric: service }, measured(service)));
-  return isSlowAnyway ? [] : flaws;
+    !excuses.some((flaw) => couldProduce(flaw, { ...claim, metric: service }, measured(service)));
+  return isSlowAnyway ? [] : excuses;
 }
 
 /** A conclusion about one metric of a candidate, relative to a baseline. */

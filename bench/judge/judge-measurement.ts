@@ -54,9 +54,9 @@ export function disturbedFlaws({ machineLoad, agents }: VerdictInput): Flaw[] {
   return flaws;
 }
 
-/** `lostShare` is the share of the CPU time that the run could not use. */
+/** `lostShare` is the share of the CPU time that others took. A fair scheduler still leaves the run about half. */
 function starved(problem: string, advice: string, lostShare: number): Flaw {
-  const upToFactor = 1 / (1 - Math.min(lostShare, 0.75));
+  const upToFactor = 1 / (1 - Math.min(lostShare, 0.5));
   return flaw('machine-starved', { problem, advice, effects: slowedDown({ upToFactor }) });
 }
 
