@@ -1,27 +1,74 @@
-// The built-in drivers by name. Each is loaded on first use.
+// The code of each store in bench/config/store-table.ts. It is loaded on first use, and a load thread needs only the driver.
 import type { Driver } from '../bench/config/driver.js';
+import { type DriverName, type KindsOf, storeKinds } from '../bench/config/store-table.js';
+import type { BuiltInStore } from './store/store-definition.js';
+import type { OpenInspector } from './store/store-inspector.js';
+import type { StoreSupport } from './store/store-support.js';
 
-const builtIn: Readonly<Record<string, () => Promise<Driver>>> = {
-  rkv: async () => (await import('./rkv.js')).rkvDriver,
-  redis: async () => (await import('./redis/redis.js')).redisDriver,
-  memcached: async () => (await import('./memcached/memcached.js')).memcachedDriver,
-  etcd: async () => (await import('./etcd/etcd.js')).etcdDriver,
-  postgres: async () => (await import('./sql/postgres.js')).postgresDriver,
-  mysql: async () => (await import('./sql/mysql.js')).mysqlDriver,
-  http: async () => (await import('./http/http.js')).httpDriver,
-  nats: async () => (await import('./nats/nats.js')).natsDriver,
-  dynamodb: async () => (await import('./dynamodb/dynamodb.js')).dynamodbDriver,
-  lmdb: async () => (await import('./embedded/lmdb.js')).lmdbDriver,
-  sqlite: async () => (await import('./embedded/sqlite.js')).sqliteDriver,
-  leveldb: async () => (await import('./embedded/leveldb.js')).leveldbDriver,
-  memory: async () => (await import('./memory.js')).memoryDriver,
-  null: async () => (await import('./null.js')).nullDriver,
-  template: async () => (await import('./template.js')).default,
+interface StoreCode<Name extends DriverName> {
+  driver(): Promise<Driver>;
+  support(): Promise<StoreSupport<Name>>;
+}
+/** A store that `--store` cannot start needs no support. */
+type Entry<Name extends DriverName> = [KindsOf<Name>] extends [never]
+  ? Pick<StoreCode<Name>, 'driver'> & Partial<StoreCode<Name>>
+  : StoreCode<Name>;
+
+const builtIn: { readonly [Name in DriverName]: Entry<Name> } = {
+  rkv: {
+    driver: async () => (await import('./rkv.js')).rkvDriver,
+    support: async () => (await import('./redis/store/redis-support.js')).rkvSupport,
+  },
+  redis: {
+    driver: async () => (await import('./redis/redis.js')).redisDriver,
+    support: async () => (await import('./redis/store/redis-support.js')).redisSupport,
+  },
+  memcached: {
+    driver: async () => (await import('./memcached/memcached.js')).memcachedDriver,
+    support: async () => (await import('./memcached/store/memcached-store.js')).memcachedSupport,
+  },
+  etcd: {
+    driver: async () => (await import('./etcd/etcd.js')).etcdDriver,
+    support: async () => (await import('./etcd/store/etcd-store.js')).etcdSupport,
+  },
+  postgres: {
+    driver: async () => (await import('./sql/postgres.js')).postgresDriver,
+    support: async () => (await import('./sql/store/postgres-store.js')).postgresSupport,
+  },
+  mysql: {
+    driver: async () => (await import('./sql/mysql.js')).mysqlDriver,
+    support: async () => (await import('./sql/store/mysql-store.js')).mysqlSupport,
+  },
+  http: { driver: async () => (await import('./http/http.js')).httpDriver },
+  nats: { driver: async () => (await import('./nats/nats.js')).natsDriver },
+  dynamodb: { driver: async () => (await import('./dynamodb/dynamodb.js')).dynamodbDriver },
+  lmdb: { driver: async () => (await import('./embedded/lmdb.js')).lmdbDriver },
+  sqlite: { driver: async () => (await import('./embedded/sqlite.js')).sqliteDriver },
+  leveldb: { driver: async () => (await import('./embedded/leveldb.js')).leveldbDriver },
+  memory: { driver: async () => (await import('./memory.js')).memoryDriver },
+  null: { driver: async () => (await import('./null.js')).nullDriver },
+  template: { driver: async () => (await import('./template.js')).default },
 };
 
 export const builtInDriverNames: readonly string[] = Object.keys(builtIn);
 
 /** Loads a built-in driver. Resolves with undefined if there is none with that name. */
 export async function builtInDriver(name: string): Promise<Driver | undefined> {
-  return Object.hasOwn(builtIn, name) ? builtIn[name]?.() : undefined;
+  return entryOf(name)?.driver();
+}
+
+/** Loads the function that reads the statistics of a driver's store. Resolves with undefined if there is none. */
+export async function builtInInspector(driver: string): Promise<OpenInspector | undefined> {
+  return (await entryOf(driver)?.support?.())?.openInspector;
+}
+
+/** Loads the definition of a kind of `--store`. Resolves with undefined if there is none. */
+export async function builtInStore(kind: string): Promise<BuiltInStore | undefined> {
+  const { driver = '' } = storeKinds.find(({ name }) => name === kind) ?? {};
+  const kinds: Readonly<Record<string, BuiltInStore>> = (await entryOf(driver)?.support?.())?.kinds ?? {};
+  return kinds[kind];
+}
+
+function entryOf(name: string): (typeof builtIn)[DriverName] | undefined {
+  return Object.hasOwn(builtIn, name) ? builtIn[name as DriverName] : undefined;
 }

@@ -16,6 +16,7 @@ import type { Driver } from './driver.js';
 import { runFlags } from './flags.js';
 import type { PlannedLaunch, PlannedStore } from './plan-store.js';
 import type { BenchConfig, consistencies, durabilities } from './schema.js';
+import { clusterKindNames } from './store-table.js';
 
 const nodesMax = 64;
 
@@ -59,7 +60,7 @@ export function readCluster(
   if (given?.failureTimeout !== undefined)
     refuse(
       'failureTimeout',
-      'cannot be set for the bundled cluster, only for etcd, Sentinel and Redis Cluster',
+      `cannot be set for the bundled cluster, only for ${clusterKindNames.filter((name) => name !== 'rkv').join(', ')}`,
     );
   if (durability !== undefined && dataDir === undefined)
     refuse('durability', 'has no effect on in-memory data; also set --data-dir');
@@ -91,7 +92,7 @@ export function readLaunch(
   if (defaults === undefined && nodes > 1)
     refuse(
       'nodes',
-      `${label} is a single server; the clusters are etcd, rkv, redis-sentinel, redis-cluster, valkey-sentinel and valkey-cluster. To size one store of a sweep, write --store 'etcd --nodes ${nodes}'`,
+      `${label} is a single server; the clusters are ${clusterKindNames.join(', ')}. To size one store of a sweep, write --store 'etcd --nodes ${nodes}'`,
     );
   if (defaults !== undefined && nodes < defaults.nodesMin)
     refuse('nodes', `${label} needs at least ${defaults.nodesMin} nodes`);

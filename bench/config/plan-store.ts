@@ -5,24 +5,8 @@ import { ConfigurationError } from '../../platform/configuration-error.js';
 import { suggestion } from '../../platform/nearest-name.js';
 import { redactText } from '../../platform/redact.js';
 import { moduleExtensions } from './import-user-module.js';
+import { kindNames, type StoreKind, storeKinds } from './store-table.js';
 import { driverOfUrl, isStoreUrl, redactStoreUrl } from './store-url.js';
-
-/** The built-in kinds, each with its driver and the file names of its programs. */
-const storeKinds = {
-  redis: { driver: 'redis', programs: /redis|keydb/i },
-  valkey: { driver: 'redis', programs: /valkey/i },
-  memcached: { driver: 'memcached', programs: /memcached/i },
-  etcd: { driver: 'etcd', programs: /etcd/i },
-  postgres: { driver: 'postgres', programs: /postgres/i },
-  mysql: { driver: 'mysql', programs: /mysqld|mariadbd/i },
-  rkv: { driver: 'rkv', programs: undefined },
-  'redis-sentinel': { driver: 'redis', programs: undefined },
-  'redis-cluster': { driver: 'redis', programs: undefined },
-  'valkey-sentinel': { driver: 'redis', programs: undefined },
-  'valkey-cluster': { driver: 'redis', programs: undefined },
-} as const;
-export type StoreKind = keyof typeof storeKinds;
-const kindNames = Object.keys(storeKinds) as StoreKind[];
 
 export type StoreSpec = { label: string; args: string[] } & (
   | { type: 'kind'; kind: StoreKind; program: string | undefined }
@@ -78,7 +62,7 @@ export function parseStoreSpec(text: string): StoreSpec {
     refuse(`has a label of more than ${labelLengthMax} characters; shorten it`);
   const [target = '', ...args] = shellWords(rest) ?? refuse('has a quote that is not closed');
   if (target === '') refuse(`names no store; write one of ${kindNames.join(', ')}, a path or a URL`);
-  if (Object.hasOwn(storeKinds, target))
+  if (kindNames.includes(target))
     return { type: 'kind', label: label ?? target, kind: target as StoreKind, program: undefined, args };
   if (/^[a-z][\w+.-]*:/i.test(target)) {
     if (!isStoreUrl(target)) refuse('needs a URL with a scheme, such as redis://127.0.0.1:6379');
@@ -94,7 +78,7 @@ export function parseStoreSpec(text: string): StoreSpec {
     );
   const name = basename(target);
   const kind =
-    kindNames.find((one) => storeKinds[one].programs?.test(name)) ??
+    storeKinds.find(({ programs }) => programs?.test(name))?.name ??
     refuse(
       `cannot tell from its name which kind of store "${name}" is; rename it after the program it replaces, such as redis-server, or describe it with defineStore`,
     );
@@ -106,7 +90,7 @@ export function driverOfStore(text: string): string | undefined {
   try {
     const spec = parseStoreSpec(text);
     if (spec.type === 'url') return driverOfUrl(spec.url);
-    return spec.type === 'kind' ? storeKinds[spec.kind].driver : undefined;
+    return spec.type === 'kind' ? storeKinds.find(({ name }) => name === spec.kind)?.driver : undefined;
   } catch {
     return undefined;
   }

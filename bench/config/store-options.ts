@@ -1,19 +1,10 @@
 // Merges the driver options from a store URL with those from the layers of a configuration.
 import type { Driver } from './driver.js';
 import type { BenchConfig } from './schema.js';
+import { passwordVariableOf } from './store-table.js';
 import { isStoreUrl, parseStoreUrl } from './store-url.js';
 
 type Options = Readonly<Record<string, unknown>>;
-
-/**
- * The drivers that treat a user name without a password as a secret. Each maps to the environment variable
- * that holds its password.
- */
-const passwordVariables: Readonly<Record<string, string>> = {
-  redis: 'REDISCLI_AUTH',
-  nats: 'NATS_PASSWORD',
-  http: 'RKV_PASSWORD',
-};
 
 /**
  * Merges the URL's settings with the `given` options, which take precedence. In `redis://secret@host`,
@@ -29,7 +20,7 @@ export function mergedOptions(
   if (isOptions(fromUrl.sentinel) && isOptions(given.sentinel))
     options.sentinel = { ...fromUrl.sentinel, ...given.sentinel };
   const { user, ...others } = options;
-  const variable = Object.hasOwn(passwordVariables, driver) ? passwordVariables[driver] : undefined;
+  const variable = passwordVariableOf(driver);
   if (logsIn !== true || variable === undefined || user === undefined) return options;
   const hasPassword = 'password' in others || 'passwordFile' in others || Boolean(process.env[variable]);
   // The nats CLI also treats --user without a password as a token.

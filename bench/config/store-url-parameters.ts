@@ -20,7 +20,7 @@ interface Parameter {
 
 export type ParameterTable = Readonly<Record<string, Parameter>>;
 
-const text = (setting: string): Parameter => ({ setting, parse: (value) => value, expected: 'text' });
+export const text = (setting: string): Parameter => ({ setting, parse: (value) => value, expected: 'text' });
 
 /** Accepts the keys of `values`, in any letter case. */
 function choice(setting: string, values: Settings, expected = Object.keys(values).join(' or ')): Parameter {
@@ -28,13 +28,13 @@ function choice(setting: string, values: Settings, expected = Object.keys(values
   return { setting, parse: (value) => known.get(value.toLowerCase()), expected };
 }
 
-const oneOf = (setting: string, ...values: string[]): Parameter =>
+export const oneOf = (setting: string, ...values: string[]): Parameter =>
   choice(setting, Object.fromEntries(values.map((value) => [value, value])));
 
-const flag = (setting: string, on = true): Parameter =>
+export const flag = (setting: string, on = true): Parameter =>
   choice(setting, { true: on, 1: on, '': on, false: !on, 0: !on }, 'true or false');
 
-const count = (setting: string, convert = (value: number): unknown => value): Parameter => ({
+export const count = (setting: string, convert = (value: number): unknown => value): Parameter => ({
   setting,
   parse: (value) => (/^\d{1,9}$/.test(value) ? convert(Number(value)) : undefined),
   expected: 'a whole number',
@@ -159,20 +159,6 @@ export const mysqlParameters: ParameterTable = {
     ['useUnicode', 'useServerPrepStmts', 'cachePrepStmts', 'verifyServerCertificate'],
     fixed('true'),
   ),
-};
-
-export const etcdParameters: ParameterTable = { serializable: flag('serializable') };
-
-export const natsParameters: ParameterTable = {
-  bucket: text('bucket'),
-  storage: oneOf('storage', 'file', 'memory'),
-  replicas: count('replicas'),
-};
-
-export const dynamodbParameters: ParameterTable = {
-  table: text('table'),
-  region: text('region'),
-  consistent: flag('consistent'),
 };
 
 /** Sets a setting, unless its value is empty. Throws if another part of the URL gave it a different value. */

@@ -3,18 +3,12 @@
 // Invariants: no part of a URL is silently ignored, and no message shows a password.
 import { resolve } from 'node:path';
 import { RkvError } from '../../platform/rkv-error.js';
+import { embeddedDrivers, type Scheme, schemes } from './store-table.js';
 import {
-  dynamodbParameters,
-  etcdParameters,
   loginParameters,
-  mysqlParameters,
-  natsParameters,
-  type ParameterTable,
-  postgresParameters,
   readParameters,
   redisParameters,
   type Settings,
-  sentinelParameters,
   setOnce,
   tlsParameters,
   withTls,
@@ -36,51 +30,7 @@ interface Host {
   readonly port: number;
 }
 
-interface Scheme {
-  readonly driver: string;
-  readonly port: number;
-  readonly tls?: true;
-  /** The setting that the URL's path provides. If this is undefined, a URL with a path is rejected. */
-  readonly path?: 'database' | 'table' | 'bucket' | 'sentinel';
-  /** The query parameters that this scheme accepts in addition to those for credentials and TLS. */
-  readonly parameters?: ParameterTable;
-}
-
-const redis: Scheme = { driver: 'redis', port: 6379, path: 'database', parameters: redisParameters };
-const sentinel: Scheme = { driver: 'redis', port: 26_379, path: 'sentinel', parameters: sentinelParameters };
-const postgres: Scheme = { driver: 'postgres', port: 5432, path: 'database', parameters: postgresParameters };
-const mysql: Scheme = { driver: 'mysql', port: 3306, path: 'database', parameters: mysqlParameters };
-const etcd: Scheme = { driver: 'etcd', port: 2379, parameters: etcdParameters };
-const nats: Scheme = { driver: 'nats', port: 4222, path: 'bucket', parameters: natsParameters };
-const schemes: Readonly<Record<string, Scheme>> = {
-  redis,
-  rediss: { ...redis, tls: true },
-  valkey: redis,
-  valkeys: { ...redis, tls: true },
-  'redis-sentinel': sentinel,
-  'rediss-sentinel': { ...sentinel, tls: true },
-  'valkey-sentinel': sentinel,
-  'valkeys-sentinel': { ...sentinel, tls: true },
-  unix: redis,
-  postgres,
-  postgresql: postgres,
-  mysql,
-  mariadb: mysql,
-  http: { driver: 'http', port: 80 },
-  https: { driver: 'http', port: 443, tls: true },
-  memcached: { driver: 'memcached', port: 11211 },
-  etcd,
-  etcds: { ...etcd, tls: true },
-  nats,
-  // NATS clients use this scheme for TLS.
-  tls: { ...nats, tls: true },
-  dynamodb: { driver: 'dynamodb', port: 8000, path: 'table', parameters: dynamodbParameters },
-  rkv: { driver: 'rkv', port: 7001 },
-};
-
-/** These stores run inside the load generator, so their address is a file or folder. */
-const embedded: readonly string[] = ['lmdb', 'sqlite', 'leveldb'];
-const names = [...Object.keys(schemes), ...embedded];
+const names = [...schemes.keys(), ...embeddedDrivers];
 
 const pathPattern = /^(\/|\.\.?\/)/;
 
@@ -110,8 +60,8 @@ export function isStoreUrl(text: string): boolean {
 /** Returns the URL's built-in driver, or undefined if the text is not a URL with a known scheme. */
 export function driverOfUrl(text: string): string | undefined {
   const [name = ''] = schemeOf(text) ?? [];
-  if (embedded.includes(name)) return name;
-  return Object.hasOwn(schemes, name) ? schemes[name]!.driver : undefined;
+  if (embeddedDrivers.includes(name)) return name;
+  return schemes.get(name)?.driver;
 }
 
 /** Returns the address, or an error message if the URL is invalid. */
@@ -120,7 +70,7 @@ export function parseStoreUrl(written: string): StoreAddress | string {
   if (pathPattern.test(text)) return { driver: undefined, host: resolve(text), port: 0, settings: {} };
   const [name = '', rest = ''] = schemeOf(text) ?? [];
   try {
-    if (embedded.includes(name)) return fileAddress(name, rest);
+    if (embeddedDrivers.includes(name)) return fileAddress(name, rest);
     return name === 'unix' ? socketAddress(rest) : serverAddress(name, rest);
   } catch (error) {
     if (error instanceof RkvError) return `"${redactStoreUrl(text)}" ${error.message}`;
@@ -191,7 +141,7 @@ const encodingHint = 'in a password, write @ : / # as %40 %3A %2F %23';
 const strayAt = `has an @ after the host; ${encodingHint}`;
 
 function serverAddress(name: string, rest: string): StoreAddress {
-  const scheme = Object.hasOwn(schemes, name) ? schemes[name] : undefined;
+  const scheme = schemes.get(name);
   if (scheme === undefined)
     throw new RkvError(
       `has the scheme ${name}, for which rkv has no driver; use one of ${names.join(', ')}, or HOST:PORT with --driver`,

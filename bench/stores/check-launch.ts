@@ -1,11 +1,12 @@
 // Checks a plan against the store that rkv would start for it and against this machine, before anything runs.
+
+import type { ClusterDefinition } from '../../drivers/store/store-definition.js';
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedLaunch } from '../config/plan-store.js';
 import { loadStoreDefinition } from './find-store.js';
 import { failureTimeoutMsDefault } from './node-group.js';
-import type { ClusterDefinition } from './store-definition.js';
 
 interface LaunchCheck {
   problems: ConfigurationProblem[];

@@ -2,15 +2,19 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import * as z from 'zod';
+import { builtInStore } from '../../drivers/index.js';
+import type {
+  ClusterDefinition,
+  LoadedStore,
+  StoreDefinition,
+} from '../../drivers/store/store-definition.js';
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { readFlags } from '../config/config-layer.js';
 import { dashed, flagNames, flagOf } from '../config/flags.js';
 import { importUserModule } from '../config/import-user-module.js';
 import { type PlannedStore, type PlannedTopology, parseStoreSpec } from '../config/plan-store.js';
 import type { BenchConfigInput } from '../config/schema.js';
-import { builtInStores } from './built-in-stores.js';
 import { failureTimeoutMsDefault } from './node-group.js';
-import type { ClusterDefinition, LoadedStore, StoreDefinition } from './store-definition.js';
 
 export interface FoundStore {
   store: PlannedStore;
@@ -100,7 +104,8 @@ const definitionSchema = z.strictObject({
 
 /** `name` is a built-in kind or the absolute path of a module. */
 export async function loadStoreDefinition(name: string): Promise<LoadedStore> {
-  if (Object.hasOwn(builtInStores, name)) return builtInStores[name as keyof typeof builtInStores];
+  const builtIn = await builtInStore(name);
+  if (builtIn !== undefined) return builtIn;
   if (!existsSync(name)) refuse(`there is no file "${name}"`);
   const exported = await importUserModule(name, 'store');
   const issue = definitionSchema.safeParse(exported).error?.issues[0];

@@ -2,8 +2,8 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import type { NodeAddress } from '../../drivers/store/store-definition.js';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
-import type { NodeAddress } from './store-definition.js';
 
 export type NodePorts = Omit<NodeAddress, 'host'>;
 

@@ -2,6 +2,7 @@
 import { chmod, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { LoadedStore } from '../../drivers/store/store-definition.js';
 import { redisCli } from '../testing/redis-cluster.js';
 import { withFolder } from '../testing/run-rkv.js';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../testing/stores.js';
 import { findProgram, loadStoreDefinition } from './find-store.js';
 import { NodeGroup } from './node-group.js';
-import type { LoadedStore } from './store-definition.js';
 
 async function start(kind: string | LoadedStore, args: string[] = []): Promise<NodeGroup> {
   const definition = typeof kind === 'string' ? await loadStoreDefinition(kind) : kind;

@@ -1,12 +1,17 @@
 // The nodes of a store that rkv started from a definition. A node is a server and, for Sentinel, the coordinator
 // beside it. Faults treat the two as one machine.
 import { setTimeout as sleep } from 'node:timers/promises';
+import type {
+  LoadedStore,
+  NodeRole,
+  StoreDefinition,
+  StoreNodeOptions,
+} from '../../drivers/store/store-definition.js';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
 import type { Undo } from '../faults/fault-runner.js';
 import { nodeText } from '../faults/planned-fault.js';
 import { freePorts, type NodePorts } from './free-ports.js';
 import type { NodeNetwork } from './node-network.js';
-import type { LoadedStore, NodeRole, StoreDefinition, StoreNodeOptions } from './store-definition.js';
 import { StoreNode } from './store-node.js';
 
 export const failureTimeoutMsDefault = 1000;

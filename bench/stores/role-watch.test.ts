@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { NodeRole } from '../../drivers/store/store-definition.js';
 import { RoleWatch } from './role-watch.js';
-import type { NodeRole } from './store-definition.js';
 
 test('a silent leader keeps its role until it says otherwise, and the newest leader comes first', async () => {
   const roles: (NodeRole | undefined)[] = ['leader', 'follower', 'follower'];

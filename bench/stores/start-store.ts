@@ -1,4 +1,6 @@
 // Starts the store of a run: the bundled cluster, or the program that `--store` names.
+
+import type { StoreDefinition } from '../../drivers/store/store-definition.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedLaunch, PlannedTopology } from '../config/plan-store.js';
 import { needOwnNetwork, nodeText } from '../faults/planned-fault.js';
@@ -7,7 +9,6 @@ import { NodeGroup } from './node-group.js';
 import { NodeNetwork } from './node-network.js';
 import { pinGenerator } from './pin-cores.js';
 import type { StartedStore, StartedTopology } from './started-store.js';
-import type { StoreDefinition } from './store-definition.js';
 
 interface StartOptions {
   plan: BenchPlan;

@@ -1,7 +1,8 @@
 // A store that rkv has started for a run: one or more nodes that faults can act on.
+
+import type { NodeRole } from '../../drivers/store/store-definition.js';
 import type { Undo } from '../faults/fault-runner.js';
 import type { Pinning } from './pin-cores.js';
-import type { NodeRole } from './store-definition.js';
 
 export interface StartedStore {
   /** The addresses that the driver gets. */

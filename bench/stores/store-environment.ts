@@ -1,5 +1,5 @@
 // The environment of a program that rkv starts for a store.
-import type { StoreNodeOptions } from './store-definition.js';
+import type { StoreNodeOptions } from '../../drivers/store/store-definition.js';
 
 /** Through these, a server would report to the service manager of rkv, or take over its sockets. */
 const serviceVariables = ['NOTIFY_SOCKET', 'LISTEN_FDS', 'LISTEN_PID', 'WATCHDOG_USEC'];

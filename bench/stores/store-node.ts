@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Isolation } from '../../drivers/store/isolation.js';
+import type { StoreDefinition, StoreNodeOptions } from '../../drivers/store/store-definition.js';
 import { redactText } from '../../platform/redact.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import { NoEffectError, type Undo } from '../faults/fault-runner.js';
 import { nodeText } from '../faults/planned-fault.js';
 import { GuardedFolder, type GuardedProcess } from './guarded-folder.js';
-import type { Isolation } from './isolation.js';
 import { logExcerpt } from './log-excerpt.js';
 import { watchForAnswer } from './pause-check.js';
-import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
 import { storeEnvironment } from './store-environment.js';
 
 const startMsMax = 120_000;

@@ -56,6 +56,20 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
     });
   });
 
+  test('a binary-only memcached costs as much per key as its process grows', async () => {
+    const keys = ['--key-generator', 'uniform_int:20000', '--value-generator', 'fixed_bin:3700', '--preload'];
+    const load = [...keys, '--operations', 'get=1', '--workers', '8', '--max-operations', '500'];
+    const results = await withRun(['--store', 'memcached -B binary', ...load], (run) => resultsOf(run));
+    const { totals } = results.store!;
+    // Each reply is a header, the flags and the value.
+    expect(totals).toMatchObject({ keys: 20_000, dataIn: 'memory' });
+    expect(totals!.sentBytes).toBe(500 * (24 + 4 + 3700));
+    // An empty server has about 6 MB. The items alone, without their rounding, would be under 80%.
+    const share = (Number(metricOf(results, 'store_bytes_per_key')) * 20_000) / totals!.rssBytes!;
+    expect(share).toBeGreaterThan(0.85);
+    expect(share).toBeLessThan(1);
+  });
+
   test('a store that denies INFO still runs, and gets no more queries', async () => {
     const redis = await startRedis();
     onTestFinished(() => redis.stop());

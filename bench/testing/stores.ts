@@ -8,10 +8,13 @@ import { existsSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { builtInStores } from '../stores/built-in-stores.js';
+import { etcdSupport } from '../../drivers/etcd/store/etcd-store.js';
+import { redisSupport } from '../../drivers/redis/store/redis-support.js';
+import { mysqlSupport } from '../../drivers/sql/store/mysql-store.js';
+import { postgresSupport } from '../../drivers/sql/store/postgres-store.js';
+import { defineStore, type StoreDefinition } from '../../drivers/store/store-definition.js';
 import { findProgram } from '../stores/find-store.js';
 import { NodeGroup } from '../stores/node-group.js';
-import { defineStore, type StoreDefinition } from '../stores/store-definition.js';
 import { until } from './run-rkv.js';
 
 export interface TestStore {
@@ -111,7 +114,7 @@ export interface TestRedis extends TestStore {
 }
 
 export async function startRedis(): Promise<TestRedis> {
-  const store = await startNode(builtInStores.redis, []);
+  const store = await startNode(redisSupport.kinds.redis, []);
   return {
     ...store,
     freeze: (ms) => {
@@ -135,13 +138,13 @@ async function startNode(
 }
 
 export const postgresMissing: string | undefined = missingUnless(
-  findProgram(builtInStores.postgres.program) !== undefined,
+  findProgram(postgresSupport.kinds.postgres.program) !== undefined,
   'postgresql',
 );
 
 /** Starts PostgreSQL with the user postgres, no password and no fsync. */
 export function startPostgres(): Promise<TestStore> {
-  return startNode(builtInStores.postgres, ['-F']);
+  return startNode(postgresSupport.kinds.postgres, ['-F']);
 }
 
 export const mariadbMissing: string | undefined = missingProgram('mariadbd', '--version');
@@ -168,7 +171,7 @@ async function startMysqlServer(
   flags: readonly string[],
 ): Promise<TestStore & { readonly socket: string }> {
   const speed = ['--innodb-buffer-pool-size=32M', '--skip-log-bin', '--innodb-flush-log-at-trx-commit=0'];
-  const store = await startNode({ ...builtInStores.mysql, program }, [...speed, ...flags]);
+  const store = await startNode({ ...mysqlSupport.kinds.mysql, program }, [...speed, ...flags]);
   return { ...store, socket: join(store.folder, 'mysql.sock') };
 }
 
@@ -185,7 +188,7 @@ interface EtcdOptions {
 
 export function startEtcd({ tls, flags = [] }: EtcdOptions = {}): Promise<TestStore> {
   const files = tls === undefined ? [] : ['--cert-file', tls.cert, '--key-file', tls.key];
-  return startNode(builtInStores.etcd, ['--log-level', 'error', '--unsafe-no-fsync', ...files, ...flags]);
+  return startNode(etcdSupport.kinds.etcd, ['--log-level', 'error', '--unsafe-no-fsync', ...files, ...flags]);
 }
 
 const nats = defineStore({

@@ -2,6 +2,8 @@
 // if rkv started it. Everything else comes from the statistics that the store reports. The probe never fails
 // a run, and the load never waits for it. If the store rejects the first query, no further queries are sent.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { builtInInspector } from '../../../drivers/index.js';
+import type { StoreFacts, StoreInspector, StoreReading } from '../../../drivers/store/store-inspector.js';
 import { redactCommand, redactText } from '../../../platform/redact.js';
 import { reasonOf } from '../../../platform/rkv-error.js';
 import { oneLine } from '../../../results/format.js';
@@ -11,13 +13,6 @@ import { formatEndpoint } from '../../../results/text/formats.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import type { PlannedLaunch } from '../../config/plan-store.js';
 import type { DriverReference } from '../../load/find-driver.js';
-import { inspectors } from './inspectors/index.js';
-import type {
-  OpenInspector,
-  StoreFacts,
-  StoreInspector,
-  StoreReading,
-} from './inspectors/store-inspector.js';
 import { ServerUsage } from './process-usage.js';
 import { StoreReadings, withoutUndefined } from './store-readings.js';
 
@@ -46,7 +41,9 @@ const settleMs = 120;
 
 export class StoreProbe {
   readonly #options: StoreProbeOptions;
-  readonly #openInspector: OpenInspector | undefined;
+  /** Undefined if the store cannot be asked. */
+  readonly #driverName: string | undefined;
+  #hasInspector = false;
   readonly #waitMs: number;
   readonly #usage = new ServerUsage();
   readonly #ofProcess = new StoreReadings();
@@ -58,7 +55,7 @@ export class StoreProbe {
   #problem: string | undefined;
   #hasProcess = false;
   #before: StoreReading | undefined;
-  #sizes: Pick<StoreTotals, 'keys' | 'dataBytes' | 'freshDataBytes'> = {};
+  #sizes: Pick<StoreTotals, 'keys' | 'dataBytes' | 'freshDataBytes' | 'dataIn'> = {};
   /** Queries are chained onto this promise, so that they run one at a time. */
   #queue: Promise<void> = Promise.resolve();
   #queued = 0;
@@ -70,7 +67,7 @@ export class StoreProbe {
     const { plan, driver, started } = options;
     this.#options = options;
     const canAsk = 'name' in driver && plan.cluster === undefined && plan.endpoints.length > 0;
-    this.#openInspector = canAsk ? inspectors[driver.name] : undefined;
+    this.#driverName = canAsk ? driver.name : undefined;
     this.#waitMs = started === undefined ? waitMsMax.running : waitMsMax.started;
   }
 
@@ -126,8 +123,11 @@ export class StoreProbe {
   async measureFinal(): Promise<void> {
     if (this.#sizes.freshDataBytes === undefined) return;
     await sleep(settleMs);
-    const { keys, dataBytes } = (await this.#measureSize()) ?? {};
-    this.#sizes = keys === undefined || dataBytes === undefined ? {} : { ...this.#sizes, keys, dataBytes };
+    const { keys, dataBytes, dataIn } = (await this.#measureSize()) ?? {};
+    this.#sizes =
+      keys === undefined || dataBytes === undefined
+        ? {}
+        : withoutUndefined({ ...this.#sizes, keys, dataBytes, dataIn });
   }
 
   async close(): Promise<void> {
@@ -140,8 +140,7 @@ export class StoreProbe {
   /** Returns undefined if there is no information about the store. */
   report(rkvVersion: string): StoreReport | undefined {
     const { plan, started } = this.#options;
-    if (this.#openInspector === undefined && started === undefined && plan.store === undefined)
-      return undefined;
+    if (!this.#hasInspector && started === undefined && plan.store === undefined) return undefined;
     const facts = plan.cluster === undefined ? this.#facts : bundledFacts(plan.cluster, rkvVersion);
     const settings = Object.entries(facts?.settings ?? {}).filter(([, value]) => value);
     const launch = plan.store?.launch;
@@ -182,6 +181,8 @@ export class StoreProbe {
       .then(async () => {
         const reading = this.#inspector && (await inspector.read!());
         if (reading === undefined || this.#inspector === undefined) return;
+        // The processes of a started store show the CPU time and memory that its own statistics lack.
+        if (reading.gap !== undefined && !this.#hasProcess) this.#failed(reading.gap);
         const own = this.#hasProcess ? { ...reading, cpuUs: undefined, rssBytes: undefined } : reading;
         this.#onSample(this.#ofStore.add({ ...own, atMs: this.#nowMs() }, edgeNow()));
       })
@@ -217,7 +218,9 @@ export class StoreProbe {
     // An endpoint can be listed more than once to get more connections.
     const endpoints = [...new Map(listed.map((one) => [formatEndpoint(one), one])).values()];
     const options = { endpoints, settings, timeoutMs: this.#waitMs, concurrentWorkers: 1 };
-    const opening = this.#openInspector?.({ ...options, connections: 'shared' });
+    const open = await builtInInspector(this.#driverName ?? '');
+    this.#hasInspector = open !== undefined;
+    const opening = open?.({ ...options, connections: 'shared' });
     if (opening === undefined) return undefined;
     try {
       await this.#inTime(opening.then(first));

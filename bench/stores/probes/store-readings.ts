@@ -1,7 +1,8 @@
 // Turns successive readings of a store into rows of measurements.csv, and into totals for the measured phase.
+
+import type { StoreReading } from '../../../drivers/store/store-inspector.js';
 import type { StoreTotals } from '../../../results/schema.js';
 import type { Measurement } from '../../../results/tables.js';
-import type { StoreReading } from './inspectors/store-inspector.js';
 
 export interface TimedReading extends StoreReading {
   /** Milliseconds since the start of the run. */

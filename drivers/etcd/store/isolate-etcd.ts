@@ -1,5 +1,5 @@
 // Isolates etcd, which reads every flag from the environment too: `--wal-dir` is also ETCD_WAL_DIR.
-import { type Isolation, refuseSetting, splitOptions } from './isolation.js';
+import { type Isolation, refuseSetting, splitOptions } from '../../store/isolation.js';
 
 const outward =
   /^(?:name|.*-dir|.*-urls|initial-cluster(?:-state)?|discovery.*|proxy|log-outputs?|.*distributed-tracing.*|config-file)$/;

@@ -1,11 +1,14 @@
 // Queries a store's own statistics over a separate connection. An inspector only reads, and any method may reject.
-import type { StoreTotals } from '../../../../results/schema.js';
-import type { DriverOptions } from '../../../config/driver.js';
+
+import type { DriverOptions } from '../../bench/config/driver.js';
+import type { StoreTotals } from '../../results/schema.js';
 
 /** Counters since the server started, and current sizes. A field is undefined if the store does not report it. */
 export type StoreReading = Omit<StoreTotals, 'seconds' | 'freshDataBytes'> & {
   /** Changes when the server restarts, which resets its counters. */
   instance?: string | undefined;
+  /** Why costs were left out that would have covered only some of the servers. */
+  gap?: string | undefined;
 };
 
 export interface StoreFacts {
@@ -31,7 +34,7 @@ export interface StoreInspector {
    * If defined, this method is used instead of `read` to measure the size of a store that rkv started. It is
    * never called during the load.
    */
-  measureSize?(): Promise<Pick<StoreReading, 'keys' | 'dataBytes'>>;
+  measureSize?(): Promise<Pick<StoreReading, 'keys' | 'dataBytes' | 'dataIn'>>;
   close(): void | Promise<void>;
 }
 
@@ -74,7 +77,11 @@ export async function inspectAll<Server>(
   const read = async (): Promise<StoreReading> => {
     const readings = await Promise.all(all.map((one) => one.read!()));
     const sums = summed.map((field) => [field, sumOf(...readings.map((reading) => reading[field]))]);
-    return { ...Object.fromEntries(sums), instance: readings.map(({ instance }) => instance).join() };
+    return {
+      ...readings[0],
+      ...Object.fromEntries(sums),
+      instance: readings.map(({ instance }) => instance).join(),
+    };
   };
   return { ...all[0]!, read, close };
 }

@@ -2,6 +2,7 @@
 // documentation. node1 starts as the master, and the quorum is a majority.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { BuiltInStore, StoreNodeOptions } from '../../store/store-definition.js';
 import {
   ask,
   configFileOf,
@@ -11,7 +12,6 @@ import {
   replicationRole,
   serverArgs,
 } from './redis-store.js';
-import type { BuiltInStore, StoreNodeOptions } from './store-definition.js';
 
 const master = 'mymaster';
 

@@ -1,5 +1,5 @@
 // Isolates memcached. Files that hold items move into the store's folder, because they change what is being measured.
-import { flagOf, type Isolation, refuseSetting, splitOptions } from './isolation.js';
+import { flagOf, type Isolation, refuseSetting, splitOptions } from '../../store/isolation.js';
 
 const valuedLetters = 'abBcDefIlmnNopPRstuUxY';
 /** The options that name a place, with their letters. A long name can be abbreviated. */

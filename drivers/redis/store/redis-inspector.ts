@@ -1,7 +1,7 @@
-// Inspects Redis and compatible servers with INFO, and once with CONFIG GET. It asks every master of a
-// cluster, and the current master under Sentinel.
-import { findMasters } from '../../../../drivers/redis/redis.js';
-import { type CommandAsker, openCommandAsker } from './command-asker.js';
+// Inspects Redis and compatible servers with INFO, and once with CONFIG GET. It asks every node of a
+// cluster, and the current master and its replicas under Sentinel.
+
+import { type CommandAsker, openCommandAsker } from '../../store/command-asker.js';
 import {
   inspectAll,
   microseconds,
@@ -11,7 +11,9 @@ import {
   type StoreReading,
   sizeText,
   sumOf,
-} from './store-inspector.js';
+} from '../../store/store-inspector.js';
+import { withReplicas } from '../../store/with-replicas.js';
+import { findMasters } from '../redis.js';
 
 type Info = ReadonlyMap<string, string>;
 
@@ -22,13 +24,23 @@ const infoRequestBytes = '*1\r\n$4\r\nINFO\r\n'.length;
 const products = ['Valkey', 'Dragonfly', 'Kvrocks', 'Garnet', 'rkv', 'Redis'];
 
 export const openRedisInspector: OpenInspector = async (options) => {
-  const { masters } = await findMasters(options);
-  return inspectAll(masters, async (open) => inspectorOf(await openCommandAsker(open, options, commands)));
+  const { masters, findReplicas } = await findMasters(options);
+  const inspect = (servers: typeof masters, isReplica: boolean): Promise<StoreInspector> =>
+    inspectAll(servers, async (open) =>
+      inspectorOf(await openCommandAsker(open, options, commands), isReplica),
+    );
+  return withReplicas(await inspect(masters, false), {
+    servesLoad: options.settings.readFrom === 'replicas',
+    open: async () => {
+      const replicas = await findReplicas();
+      return replicas.length === 0 ? undefined : inspect(replicas, true);
+    },
+  });
 };
 
 /** Only the version is read, because one node's counters do not describe an rkv cluster. */
 export const openRkvInspector: OpenInspector = async (options) => {
-  const { rkvDriver } = await import('../../../../drivers/rkv.js');
+  const { rkvDriver } = await import('../../rkv.js');
   const { ask, close } = await openCommandAsker(rkvDriver.openTicketed!, options, ['INFO server']);
   return {
     describe: async () => ({ ...productOf(parseInfo(await ask('INFO server'))), settings: {} }),
@@ -36,7 +48,10 @@ export const openRkvInspector: OpenInspector = async (options) => {
   };
 };
 
-function inspectorOf({ ask, close }: CommandAsker<(typeof commands)[number]>): StoreInspector {
+function inspectorOf(
+  { ask, close }: CommandAsker<(typeof commands)[number]>,
+  isReplica: boolean,
+): StoreInspector {
   const own = { receivedBytes: 0, sentBytes: 0 };
   // Managed services usually deny CONFIG.
   const config = (name: 'save' | 'appendfsync' | 'io-threads'): Promise<string | undefined> =>
@@ -60,7 +75,10 @@ function inspectorOf({ ask, close }: CommandAsker<(typeof commands)[number]>): S
     async read() {
       const reply = await ask('INFO');
       own.receivedBytes += infoRequestBytes;
-      const reading = readingOf(parseInfo(reply), own);
+      const info = parseInfo(reply);
+      // The master has already counted the replication stream.
+      const streamBytes = isReplica ? (sumOf(info.get('total_net_repl_input_bytes')) ?? 0) : 0;
+      const reading = readingOf(info, { ...own, receivedBytes: own.receivedBytes + streamBytes });
       const length = reply[0]?.length ?? 0;
       own.sentBytes += `$${length}\r\n\r\n`.length + length;
       return reading;
@@ -101,14 +119,17 @@ function readingOf(info: Info, own: { receivedBytes: number; sentBytes: number }
   const databases = [...info].filter(([name]) => /^db\d+$/.test(name));
   // Kvrocks keeps its data on disk, and reports the key count of its last scan.
   const isInMemory = !info.has('kvrocks_version') && info.has('used_memory');
+  // Forked children write the snapshots and rewrite the log.
+  const childrenSeconds = sumOf(info.get('used_cpu_user_children'), info.get('used_cpu_sys_children')) ?? 0;
   return {
     instance: info.get('run_id'),
-    cpuUs: microseconds(sumOf(info.get('used_cpu_user'), info.get('used_cpu_sys'))),
+    cpuUs: microseconds(sumOf(info.get('used_cpu_user'), info.get('used_cpu_sys'), childrenSeconds)),
     receivedBytes: sumOf(info.get('total_net_input_bytes'), -own.receivedBytes),
     sentBytes: sumOf(info.get('total_net_output_bytes'), -own.sentBytes),
     evictions: sumOf(info.get('evicted_keys')),
     keys: isInMemory ? sumOf(0, ...databases.map(([, text]) => /keys=(\d+)/.exec(text)?.[1])) : undefined,
     dataBytes: isInMemory ? sumOf(info.get('used_memory')) : undefined,
+    dataIn: 'memory',
     rssBytes: sumOf(info.get('used_memory_rss')),
   };
 }

@@ -1,9 +1,12 @@
 // etcd, with one member by default and more with `--nodes`.
 import { join } from 'node:path';
-import { nodeText } from '../faults/planned-fault.js';
-import { inHomebrew } from './homebrew.js';
+import { Client } from 'undici';
+import { nodeText } from '../../../bench/faults/planned-fault.js';
+import { inHomebrew } from '../../store/homebrew.js';
+import type { BuiltInStore, NodeAddress } from '../../store/store-definition.js';
+import type { StoreSupport } from '../../store/store-support.js';
+import { openEtcdInspector } from './etcd-inspector.js';
 import { isolateEtcd } from './isolate-etcd.js';
-import type { BuiltInStore, NodeAddress } from './store-definition.js';
 
 interface MemberStatus {
   header: { member_id: string };
@@ -11,7 +14,7 @@ interface MemberStatus {
   leader?: string;
 }
 
-export const etcd: BuiltInStore = {
+const etcd: BuiltInStore = {
   name: 'etcd',
   program: ['etcd', ...inHomebrew('etcd', 'etcd')],
   install: '"apt install etcd-server" or "brew install etcd"',
@@ -62,6 +65,8 @@ export const etcd: BuiltInStore = {
   },
 };
 
+export const etcdSupport: StoreSupport<'etcd'> = { openInspector: openEtcdInspector, kinds: { etcd } };
+
 /** A member answers this from its own state, so it also works without a quorum. */
 async function statusOf(node: NodeAddress): Promise<MemberStatus> {
   const { status, text } = await send(node, '/v3/maintenance/status', 1000, '{}');
@@ -76,7 +81,6 @@ async function send(
   timeoutMs: number,
   body: string | null = null,
 ): Promise<{ status: number; text: string }> {
-  const { Client } = await import('undici');
   const client = new Client(`http://${host}:${port}`, { connect: { timeout: timeoutMs } });
   try {
     const method = body === null ? 'GET' : 'POST';

@@ -1,5 +1,5 @@
 // Sends fixed commands through a driver's own session, so that credentials and TLS are the same as for the load.
-import { type Driver, type DriverOptions, ticketFailed } from '../../../config/driver.js';
+import { type Driver, type DriverOptions, ticketFailed } from '../../bench/config/driver.js';
 
 export interface CommandAsker<Name extends string> {
   /** Resolves with the strings of the reply. Rejects on an error or a timeout. Only one call may be pending. */

@@ -4,11 +4,11 @@ import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { RkvError } from '../../platform/rkv-error.js';
-import { isolateEtcd } from './isolate-etcd.js';
-import { isolateMemcached } from './isolate-memcached.js';
-import { isolateMysql } from './isolate-mysql.js';
-import { isolatePostgres } from './isolate-postgres.js';
-import { isolateRedis } from './isolate-redis.js';
+import { isolateEtcd } from '../etcd/store/isolate-etcd.js';
+import { isolateMemcached } from '../memcached/store/isolate-memcached.js';
+import { isolateRedis } from '../redis/store/isolate-redis.js';
+import { isolateMysql } from '../sql/store/isolate-mysql.js';
+import { isolatePostgres } from '../sql/store/isolate-postgres.js';
 import type { Isolate } from './isolation.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'rkv-isolation-'));

@@ -1,6 +1,6 @@
 // Isolates MySQL and MariaDB. They have hundreds of options, more with each plugin, and accept abbreviations. So a path is
 // recognized by its value, whatever the option is called, and only the options that are known to just read keep one.
-import { flagOf, type Isolation, type Option, refuseSetting, splitOptions } from './isolation.js';
+import { flagOf, type Isolation, type Option, refuseSetting, splitOptions } from '../../store/isolation.js';
 
 const outward = [
   ...'datadir tmpdir chroot pid-file log-error log-syslog syslog daemonize init-file'.split(' '),

@@ -1,9 +1,10 @@
 // A single Redis or Valkey server, and what the Sentinel and Cluster topologies share.
-import { askServer } from '../../drivers/redis/resp/ask-server.js';
-import { ErrorReply, type ReplyValue } from '../../drivers/redis/resp/reply-value.js';
-import { inHomebrew } from './homebrew.js';
+
+import { inHomebrew } from '../../store/homebrew.js';
+import type { BuiltInStore, NodeRole, StoreNodeOptions } from '../../store/store-definition.js';
+import { askServer } from '../resp/ask-server.js';
+import { ErrorReply, type ReplyValue } from '../resp/reply-value.js';
 import { isolateRedis } from './isolate-redis.js';
-import type { BuiltInStore, NodeRole, StoreNodeOptions } from './store-definition.js';
 
 interface Endpoint {
   host: string;

@@ -2,8 +2,8 @@
 // settings with later flags would not work for every version, because the server rejects names that it does not know.
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { RkvError, reasonOf } from '../../platform/rkv-error.js';
-import { configReader, flagOf, type Isolation, splitOptions } from './isolation.js';
+import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
+import { configReader, flagOf, type Isolation, splitOptions } from '../../store/isolation.js';
 
 const outward = new RegExp(
   `^(?:${[

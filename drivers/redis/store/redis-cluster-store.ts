@@ -1,6 +1,7 @@
 // Redis Cluster or Valkey Cluster. From six nodes on, half of the nodes are masters and the others are their
 // replicas. A smaller cluster has only masters, because a failover needs the votes of at least three.
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { BuiltInStore, StoreNodeOptions } from '../../store/store-definition.js';
 import {
   ask,
   isReplicating,
@@ -9,7 +10,6 @@ import {
   replicationRole,
   serverArgs,
 } from './redis-store.js';
-import type { BuiltInStore, StoreNodeOptions } from './store-definition.js';
 
 const slots = 16_384;
 const mastersMin = 3;

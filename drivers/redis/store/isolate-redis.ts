@@ -3,9 +3,9 @@
 // write to the original files.
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { RkvError } from '../../platform/rkv-error.js';
-import { splitWords } from '../workload/custom-commands/split-words.js';
-import { configReader, type Isolation, refuseSetting } from './isolation.js';
+import { splitWords } from '../../../bench/workload/custom-commands/split-words.js';
+import { RkvError } from '../../../platform/rkv-error.js';
+import { configReader, type Isolation, refuseSetting } from '../../store/isolation.js';
 
 const outward = new RegExp(
   `^(?:${[

@@ -1,13 +1,35 @@
-// Inspects the first etcd endpoint through its Prometheus metrics. Every member holds all of the data.
+// Inspects the members of etcd through their Prometheus metrics. Every member holds all of the data.
 import { Client } from 'undici';
-import { placeOf } from '../../../../drivers/wire/connect-errors.js';
-import { loginSettings, secureOptionsOf, serverNameOf } from '../../../../drivers/wire/login.js';
-import { microseconds, type OpenInspector, type StoreReading, sizeText, sumOf } from './store-inspector.js';
+import type { DriverOptions } from '../../../bench/config/driver.js';
+import type { Endpoint } from '../../key-value.js';
+import {
+  inspectAll,
+  microseconds,
+  type OpenInspector,
+  type StoreInspector,
+  type StoreReading,
+  sizeText,
+  sumOf,
+} from '../../store/store-inspector.js';
+import { withReplicas } from '../../store/with-replicas.js';
+import { placeOf } from '../../wire/connect-errors.js';
+import { loginSettings, secureOptionsOf, serverNameOf } from '../../wire/login.js';
 
 const pageBytesMax = 8 * 2 ** 20;
 
-export const openEtcdInspector: OpenInspector = async ({ endpoints, settings, timeoutMs }) => {
-  const endpoint = endpoints[0]!;
+export const openEtcdInspector: OpenInspector = async (options) => {
+  const [first, ...others] = options.endpoints;
+  const inspect = (endpoint: Endpoint): Promise<StoreInspector> => inspectMember(endpoint, options);
+  return withReplicas(await inspect(first!), {
+    servesLoad: true,
+    open: async () => (others.length === 0 ? undefined : inspectAll(others, inspect)),
+  });
+};
+
+async function inspectMember(
+  endpoint: Endpoint,
+  { endpoints, settings, timeoutMs }: DriverOptions,
+): Promise<StoreInspector> {
   const secure = await secureOptionsOf(loginSettings.loose().parse(settings).tls);
   const tls = secure && {
     ca: secure.ca,
@@ -45,10 +67,12 @@ export const openEtcdInspector: OpenInspector = async ({ endpoints, settings, ti
     },
     async read() {
       const page = await scrape();
-      // With several endpoints, the first member's counters cover only part of the load, so they are omitted.
-      const counters = endpoints.length === 1 ? countersOf(page) : {};
+      const members = 1 + (page.match(/^etcd_network_active_peers\{.*\} 1$/gm)?.length ?? 0);
+      const gap = `the cluster has ${members} members, so its costs need all of them as endpoints`;
       return {
-        ...counters,
+        ...countersOf(page),
+        ...(members > endpoints.length && { cpuUs: undefined, rssBytes: undefined, gap }),
+        dataIn: 'disk',
         keys: gauge(page, 'etcd_debugging_mvcc_keys_total'),
         dataBytes: gauge(page, 'etcd_mvcc_db_total_size_in_use_in_bytes'),
       };
@@ -57,7 +81,7 @@ export const openEtcdInspector: OpenInspector = async ({ endpoints, settings, ti
     intervalMsMin: 2000,
     close: () => client.destroy(),
   };
-};
+}
 
 function countersOf(page: string): StoreReading {
   return {

@@ -1,9 +1,10 @@
 // Inspects the first PostgreSQL or MySQL endpoint. The queries need no privileges, and take no locks during the load.
-import type { Connect } from '../../../../drivers/sql/client.js';
-import { mysqlConnector, mysqlSettings } from '../../../../drivers/sql/mysql-client.js';
-import { postgresConnector, postgresSettings } from '../../../../drivers/sql/postgres-client.js';
-import type { DriverOptions } from '../../../config/driver.js';
-import { type OpenInspector, sizeText, sumOf } from './store-inspector.js';
+
+import type { DriverOptions } from '../../../bench/config/driver.js';
+import { type OpenInspector, sizeText, sumOf } from '../../store/store-inspector.js';
+import type { Connect } from '../client.js';
+import { mysqlConnector, mysqlSettings } from '../mysql-client.js';
+import { postgresConnector, postgresSettings } from '../postgres-client.js';
 
 async function open(connect: Connect, { endpoints }: DriverOptions) {
   const client = await connect(endpoints[0]!);
@@ -34,7 +35,11 @@ export const openPostgresInspector: OpenInspector = async (options) => {
       const table = `"${settings.table}"`;
       const { bytes } = await row(`SELECT pg_total_relation_size(to_regclass('${table}')) AS bytes`);
       if (bytes == null) return { keys: 0, dataBytes: 0 };
-      return { keys: sumOf((await row(`SELECT count(*) AS n FROM ${table}`)).n), dataBytes: sumOf(bytes) };
+      return {
+        keys: sumOf((await row(`SELECT count(*) AS n FROM ${table}`)).n),
+        dataBytes: sumOf(bytes),
+        dataIn: 'disk',
+      };
     },
     close,
   };
@@ -97,7 +102,11 @@ export const openMysqlInspector: OpenInspector = async (options) => {
         `SELECT data_length + index_length AS bytes FROM information_schema.tables WHERE table_schema = ${quoted(database, "'")} AND table_name = ${quoted(settings.table, "'")}`,
       );
       if (bytes == null) return { keys: 0, dataBytes: 0 };
-      return { keys: sumOf((await row(`SELECT count(*) AS n FROM ${table}`)).n), dataBytes: sumOf(bytes) };
+      return {
+        keys: sumOf((await row(`SELECT count(*) AS n FROM ${table}`)).n),
+        dataBytes: sumOf(bytes),
+        dataIn: 'disk',
+      };
     },
     close,
   };

@@ -1,0 +1,94 @@
+// Inspects every server of a memcached pool with `stats`.
+
+import type { CommandAsker } from '../../store/command-asker.js';
+import { openCommandAsker } from '../../store/command-asker.js';
+import type { StoreInspector } from '../../store/store-inspector.js';
+import {
+  inspectAll,
+  microseconds,
+  type OpenInspector,
+  sizeText,
+  sumOf,
+} from '../../store/store-inspector.js';
+import { headerBytes } from '../binary-packet.js';
+import { memcachedDriver } from '../memcached.js';
+
+const commands = ['stats', 'stats settings', 'stats slabs'] as const;
+type Command = (typeof commands)[number];
+type Stats = ReadonlyMap<string, string>;
+
+export const openMemcachedInspector: OpenInspector = (options) =>
+  inspectAll(options.endpoints, async (endpoint) => {
+    const only = { ...options, endpoints: [endpoint] };
+    return inspectorOf(await openCommandAsker(memcachedDriver.openTicketed!, only, commands));
+  });
+
+function inspectorOf({ ask, close }: CommandAsker<Command>): StoreInspector {
+  // The bytes that the inspector's earlier commands transferred. They are subtracted from the server's
+  // counters, because they would exceed the traffic of a light load.
+  const own = { receivedBytes: 0, sentBytes: 0 };
+  let config: Promise<Stats> | undefined;
+  // A proxy may answer only the plain `stats`.
+  const askOptional = (command: Command): Promise<Stats> => ask(command).then(parseStats, () => new Map());
+  const readConfig = (): Promise<Stats> => (config ??= askOptional('stats settings'));
+  return {
+    async describe() {
+      const stats = parseStats(await ask('stats'));
+      if (!stats.has('version')) throw new Error('the reply to stats has no version');
+      const evictions = (await readConfig()).get('evictions');
+      const settings = {
+        persistence: 'none',
+        threads: stats.get('threads'),
+        memoryLimit: sizeText(sumOf(stats.get('limit_maxbytes'))),
+        eviction: evictions && (evictions === 'on' ? 'lru' : 'none'),
+      };
+      return { product: 'memcached', version: stats.get('version'), settings };
+    },
+    async read() {
+      const isBinary = (await readConfig()).get('binding_protocol') === 'binary';
+      const stats = parseStats(await ask('stats'));
+      const receivedBytes = sumOf(stats.get('bytes_read'), -own.receivedBytes);
+      const sentBytes = sumOf(stats.get('bytes_written'), -own.sentBytes);
+      const slabs = stats.has('hash_bytes') ? await askOptional('stats slabs') : undefined;
+      own.receivedBytes += isBinary ? headerBytes : 'stats\r\n'.length;
+      own.sentBytes += replyBytes(stats, isBinary);
+      if (slabs !== undefined) {
+        own.receivedBytes += isBinary ? headerBytes + 'slabs'.length : 'stats slabs\r\n'.length;
+        own.sentBytes += replyBytes(slabs, isBinary);
+      }
+      return {
+        instance: stats.get('pid'),
+        cpuUs: microseconds(sumOf(stats.get('rusage_user'), stats.get('rusage_system'))),
+        receivedBytes,
+        sentBytes,
+        evictions: sumOf(stats.get('evictions')),
+        keys: sumOf(stats.get('curr_items')),
+        dataBytes: slabs?.has('active_slabs')
+          ? sumOf(stats.get('hash_bytes'), ...chunkBytes(slabs))
+          : undefined,
+        dataIn: 'memory',
+      };
+    },
+    close,
+  };
+}
+
+/**
+ * An item takes a whole chunk of its slab class. Like Redis's `used_memory`, this includes that rounding, which the
+ * statistic `bytes` leaves out.
+ */
+function chunkBytes(slabs: Stats): number[] {
+  return [...slabs]
+    .filter(([name]) => name.endsWith(':used_chunks'))
+    .map(([name, used]) => Number(used) * Number(slabs.get(name.replace('used_chunks', 'chunk_size'))));
+}
+
+function replyBytes(stats: Stats, isBinary: boolean): number {
+  const [each, end] = isBinary ? [headerBytes, headerBytes] : ['STAT  \r\n'.length, 'END\r\n'.length];
+  return [...stats].reduce((sum, [name, value]) => sum + each + name.length + value.length, end);
+}
+
+function parseStats(lines: readonly string[]): Stats {
+  const stats = lines.join('\n').matchAll(/^STAT (\S+) (.*)$/gm);
+  return new Map([...stats].map(([, name, value]) => [name!, value!]));
+}
