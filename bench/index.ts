@@ -2,6 +2,13 @@
 import type { runBench as run } from './embedding.js';
 
 export { type PortedDriver, type PortedResult, portedDriver } from '../drivers/ported/ported-driver.js';
+export {
+  type ClusterDefinition,
+  defineStore,
+  type NodeRole,
+  type StoreDefinition,
+  type StoreNodeOptions,
+} from '../drivers/store/store-definition.js';
 export { ConfigurationError, type ConfigurationProblem } from '../platform/configuration-error.js';
 export type { Results } from '../results/schema.js';
 export {
@@ -17,13 +24,6 @@ export {
 export { type BenchConfigInput, defineBench } from './config/schema.js';
 export type { EmbeddedConfig, EmbeddedOptions, EmbeddedRun } from './embedding.js';
 export type { OperationFigures, WindowFigures } from './report/sinks/index.js';
-export {
-  type ClusterDefinition,
-  defineStore,
-  type NodeRole,
-  type StoreDefinition,
-  type StoreNodeOptions,
-} from './stores/store-definition.js';
 
 /**
  * Runs a benchmark and resolves with its results and the folder of its files. The implementation is loaded on

@@ -405,6 +405,8 @@ const storeTotalsSchema = z.object({
   keys: z.number().optional(),
   /** The size of the data at the end, as reported by the store. */
   dataBytes: z.number().optional(),
+  /** What `dataBytes` measures, if rkv started the store. Sizes can be compared only if this is the same. */
+  dataIn: z.enum(['memory', 'disk']).optional(),
   /**
    * The size of the data that the store reported before anything was written. Present only if rkv started the
    * store.

@@ -4,6 +4,7 @@
 import { readNumber } from '../../platform/numbers.js';
 import { endpointsOf } from './endpoint-list.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
+import { kindNames } from './store-table.js';
 
 /** The section headings of `--help-all`, in order. */
 export const groups = {
@@ -53,7 +54,7 @@ export const runFlags = {
     type: 'list',
     group: 'store',
     common: true,
-    help: 'Start a fresh store for the run: redis, valkey, memcached, etcd, postgres, mysql, rkv, redis-sentinel, redis-cluster, valkey-sentinel, valkey-cluster, or the path of a program or module. Takes a label and arguments, as in "io4=valkey --io-threads 4". A URL names a running store',
+    help: `Start a fresh store for the run: ${kindNames.join(', ')}, or the path of a program or module. Takes a label and arguments, as in "io4=valkey --io-threads 4". A URL names a running store`,
   },
   pin: {
     type: 'switch',

@@ -115,6 +115,9 @@ export function binaryCommand([first, ...words]: readonly RequestWord[]): Binary
     throw new Error(
       `this memcached server speaks only the binary protocol (SASL, -S), which has no command ${name}; use ${Object.keys(layouts).join(', ')}`,
     );
+  // The key of a statistics request names a group, as in `stats slabs`.
+  if (name === 'stats' && words.length === 1)
+    return { requests: [requestOf(name, { ...layout, roles: ['key'] }, words)] };
   const { roles, quietCode, example } = layout;
   const keysFrom = roles.indexOf('keys');
   if (words.length < roles.length || (keysFrom < 0 && words.length > roles.length))

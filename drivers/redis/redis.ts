@@ -20,7 +20,7 @@ import { openKeyScan, supportsScan, together } from './key-scan.js';
 import { addressMapSetting, type GroupAccess } from './resp/address-map.js';
 import { isDefiniteRedisError } from './resp/error-effects.js';
 import { openRespSession, respOperations } from './resp/session.js';
-import type { SentinelSettings } from './sentinel/sentinels.js';
+import { type SentinelSettings, Sentinels } from './sentinel/sentinels.js';
 import { openSentinelSession } from './sentinel/session.js';
 
 const redisSettings = loginSettings.extend({
@@ -89,6 +89,8 @@ export const redisDriver = defineDriver({
 interface Masters {
   /** Each function opens a session with one master. */
   readonly masters: readonly NonNullable<Driver['openTicketed']>[];
+  /** Finds the replicas of a cluster or of the Sentinels' master, in the same form. */
+  findReplicas(): Promise<Masters['masters']>;
   /** The endpoints are neither cluster nodes nor Sentinels. */
   readonly isStandalone: boolean;
 }
@@ -97,17 +99,29 @@ interface Masters {
 export async function findMasters(options: DriverOptions, database = 0): Promise<Masters> {
   const { sentinel, login, secure, addressMap } = await settingsOf(options);
   const common = { driver: 'redis', login, secure, addressMap, database, isDefinite: isDefiniteRedisError };
+  const sessionsWith = (servers: DriverOptions['endpoints']): Masters['masters'] =>
+    servers.map(
+      (server) => (context) => openRespSession({ ...common, context, endpoints: [server], route: () => 0 }),
+    );
   if (sentinel !== undefined)
     return {
+      findReplicas: async () => {
+        const sentinels = new Sentinels({
+          ...common,
+          sentinel,
+          endpoints: options.endpoints,
+          onMove: () => {},
+        });
+        return sessionsWith(await sentinels.replicas().finally(() => sentinels.close()));
+      },
       masters: [(context) => openSentinelSession({ ...common, context, sentinel, readsFromReplicas: false })],
       isStandalone: false,
     };
   const cluster = await findCluster(options.endpoints, { login, secure, addressMap });
   const servers = cluster?.shards.map(({ master }) => master) ?? options.endpoints;
   return {
-    masters: servers.map(
-      (server) => (context) => openRespSession({ ...common, context, endpoints: [server], route: () => 0 }),
-    ),
+    masters: sessionsWith(servers),
+    findReplicas: async () => sessionsWith(cluster?.shards.flatMap(({ replicas }) => replicas) ?? []),
     isStandalone: cluster === undefined,
   };
 }

@@ -6,6 +6,7 @@ import { ExitCode } from '../../../platform/exit-codes.js';
 import { type MeasuredSweep, plannedRuns, type Sweep } from '../../../results/sweep.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import type { RunArguments } from '../../config/flags.js';
+import { kindNames } from '../../config/store-table.js';
 import { plainText, textTable } from '../../report/terminal/text-table.js';
 import { ArgumentReader } from '../read-arguments.js';
 import { runSeries, warn } from '../series/run-series.js';
@@ -42,8 +43,7 @@ function options(yargs: Argv): Argv {
   );
   return declareFlags(own, {
     help: {
-      store:
-        'Store to compare; may be repeated. A kind (redis, valkey, memcached, etcd, postgres, mysql, rkv, or a cluster such as redis-sentinel) or a path is started fresh for every run, and takes a label and arguments: "io4=valkey --io-threads 4". A URL names a running store',
+      store: `Store to compare; may be repeated. A kind (${kindNames.join(', ')}) or a path is started fresh for every run, and takes a label and arguments: "io4=valkey --io-threads 4". A URL names a running store`,
       duration: `Length of each run (default ${defaultDuration}, or until 15s after the last fault)`,
       connections:
         'Connections per load thread and server: shared (one), a number, or per-worker (the default)',

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import type { Driver, Outcome } from '../../../bench/config/driver.js';
 import type { BenchConfigInput } from '../../../bench/index.js';
-import { openRedisInspector } from '../../../bench/stores/probes/inspectors/redis-inspector.js';
 import { startRkv, withFolder } from '../../../bench/testing/run-rkv.js';
 import { freePort, missingProgram, redisMissing } from '../../../bench/testing/stores.js';
 import type { Results } from '../../../results/schema.js';
@@ -20,6 +19,7 @@ import {
 import { secureOptionsOf } from '../../wire/login.js';
 import { runLoad } from '../../wire/testing/run-load.js';
 import { redisDriver } from '../redis.js';
+import { openRedisInspector } from '../store/redis-inspector.js';
 
 const sentinel = { master: masterName };
 const valkeyMissing = missingProgram('valkey-server', '--version');
@@ -75,7 +75,7 @@ describe.skipIf(redisMissing)('with a healthy master', () => {
     },
   );
 
-  test("the store's statistics are the master's", async () => {
+  test("the store's statistics are the master's, with the CPU time of its replicas", async () => {
     const inspector = await openRedisInspector({
       endpoints: group.sentinels,
       settings: { sentinel },
@@ -85,6 +85,16 @@ describe.skipIf(redisMissing)('with a healthy master', () => {
     });
     onTestFinished(() => inspector.close());
     expect(await group.master.ask('INFO')).toContain(`run_id:${(await inspector.read!()).instance}\r`);
+    const infos = await Promise.all(
+      [group.master, ...group.replicas].map((server) => server.ask('INFO', 'cpu')),
+    );
+    const seconds = [...infos.join().matchAll(/used_cpu_(?:sys|user):([\d.]+)/g)].map(([, text]) =>
+      Number(text),
+    );
+    const { cpuUs = 0, gap } = await inspector.read!();
+    // A replica on a busy machine may answer too late.
+    if (gap?.includes('no reply') !== true)
+      expect(cpuUs / 1e6).toBeGreaterThanOrEqual(seconds.reduce((sum, one) => sum + one));
   });
 
   test('each mistake has its own message', async () => {
