@@ -8,6 +8,7 @@ import type { LoadThreads, ThreadEnd } from './load-threads.js';
  * Extra time for a thread to finish after its last operations have timed out, in case the machine is busy.
  */
 const graceMs = 5000;
+const lateMsMin = 250;
 /** How long operations in flight may take after Ctrl-C. */
 const interruptedMsMax = 10_000;
 
@@ -38,9 +39,16 @@ export async function finishInTime(threads: LoadThreads, { plan, signal }: Deadl
   const lastMs = plan.timeoutMs * (1 + plan.retries.max) + graceMs;
   const overdue = new AbortController();
   const late = untilAborted(overdue.signal);
-  const expireIn = (ms: number): NodeJS.Timeout | undefined =>
-    ms > timerMsMax ? undefined : setTimeout(() => overdue.abort(), ms);
-  const timers = [expireIn(plannedMs(plan) + lastMs)];
+  const expireIn = (ms: number): NodeJS.Timeout | undefined => {
+    const dueMs = performance.now() + ms;
+    const expire = (): void => {
+      // If this timer is late, the whole process was paused, and the threads have had no time to finish.
+      if (performance.now() - dueMs > lateMsMin) timers.push(expireIn(graceMs));
+      else overdue.abort();
+    };
+    return ms > timerMsMax ? undefined : setTimeout(expire, ms);
+  };
+  const timers: (NodeJS.Timeout | undefined)[] = [expireIn(plannedMs(plan) + lastMs)];
   const interrupted = untilAborted(signal);
   void interrupted.promise.then(() => timers.push(expireIn(Math.min(lastMs, interruptedMsMax))));
   try {

@@ -3,6 +3,7 @@
 import { hrtime } from 'node:process';
 import { counted } from '../../results/format.js';
 import { type LoadPlan, type LoopEnd, plannedMs, type StartMessage } from './load-plan.js';
+import { OwnPauses, pauseUsMin } from './own-pauses.js';
 import type { WindowRecorder } from './window-recorder.js';
 
 /**
@@ -36,6 +37,8 @@ export interface LoadLoopOptions {
   plan: LoadPlan;
   clock: LoadClock;
   recorder: WindowRecorder;
+  /** Without it, no delay counts as a pause of the process. */
+  pauses?: OwnPauses | undefined;
   /** Called once, when the last operation has completed. `reason` is set if the run was aborted. */
   onEnd(end: LoopEnd, reason?: string): void;
 }
@@ -68,6 +71,7 @@ export class LoadLoop {
   readonly startedUs: Float64Array;
   readonly #options: LoadLoopOptions;
   readonly #hooks: LoadLoopHooks;
+  readonly #pauses: OwnPauses;
   #end: LoopEnd = 'completed';
   #reason: string | undefined;
   #failures = 0;
@@ -83,6 +87,7 @@ export class LoadLoop {
   constructor(options: LoadLoopOptions, hooks: LoadLoopHooks) {
     this.#options = options;
     this.#hooks = hooks;
+    this.#pauses = options.pauses ?? new OwnPauses((fromUs) => ({ fromUs, toUs: fromUs }));
     this.endUs = plannedMs(options.plan) * 1000;
     this.#drainUntilUs = this.endUs + drainUsMax;
     this.startedUs = new Float64Array(options.plan.workerIds.length).fill(Number.POSITIVE_INFINITY);
@@ -116,11 +121,19 @@ export class LoadLoop {
 
   /** Reads the clock and ends the window when its boundary has passed. */
   readClock(): void {
+    const lastUs = this.nowUs;
     this.nowUs = this.#options.clock.nowUs();
+    if (this.nowUs - lastUs > pauseUsMin && this.#timer !== undefined && !this.#isEnded)
+      this.#pauses.noteGap(lastUs, this.nowUs, this.startedUs);
     // The last window stays open until the operations in flight at the end have finished.
     if (this.nowUs >= this.#options.recorder.boundaryUs && this.#options.recorder.boundaryUs < this.endUs) {
       this.#options.recorder.close(this.nowUs, false);
     }
+  }
+
+  /** Returns the time since `fromUs` that counts against the store for the worker's operation in flight. */
+  chargedUs(worker: number, fromUs: number): number {
+    return this.#pauses.charged(this.nowUs - fromUs, this.startedUs[worker]!);
   }
 
   /** Whether the event loop has been blocked for too long, delaying messages and timers. */
@@ -196,15 +209,16 @@ export class LoadLoop {
   #tick(): void {
     this.readClock();
     this.#tickedUs = this.nowUs;
+    this.#pauses.review(this.nowUs, this.startedUs);
     this.#options.meter?.count(this.nowUs);
-    let startedBeforeUs = this.nowUs - this.#options.plan.timeoutMs * 1000;
+    let timeoutUs = this.#options.plan.timeoutMs * 1000;
     if (this.nowUs >= this.#cancelAllUs) {
-      startedBeforeUs = Number.POSITIVE_INFINITY;
+      timeoutUs = Number.NEGATIVE_INFINITY;
       const example = `no reply within ${interruptedUsMax / 1e6} s after the run was stopped`;
       this.#options.recorder.failure('timeout', false, example);
     }
     for (let worker = 0; worker < this.startedUs.length; worker++) {
-      if (this.startedUs[worker]! < startedBeforeUs) this.#hooks.expire(worker);
+      if (this.chargedUs(worker, this.startedUs[worker]!) > timeoutUs) this.#hooks.expire(worker);
     }
     if (this.isEnding) this.finishWhenIdle();
     else if (this.stuck > 0 && this.inFlight === 0) this.#endIfStuck();

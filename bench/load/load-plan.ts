@@ -55,8 +55,10 @@ export interface LoadPlan {
   driverOptions: Record<string, unknown>;
   /** If true, the run stops at the first failure. If a number, it stops after that many failures. */
   shutdownOnError: boolean | number;
-  /** Whether to busy-poll for replies when few operations are in flight. */
+  /** Whether busy polling is allowed. */
   busyPoll: boolean;
+  /** The load threads and the servers started by rkv that share this thread's machine. */
+  machine?: { loadThreads: number; startedServers: number };
   /** Whether to send a sample for every successful operation. */
   raw: boolean;
   /** Whether to record operations and their times for replay. */
@@ -135,9 +137,20 @@ export type FromLoadThread =
        * start at set times.
        */
       wakeLateMs?: number | undefined;
+      /** Whether an open loop busy-polled instead of sleeping. */
+      hasPolled?: boolean;
+      /** The periods in which the process did not run. */
+      pauses?: readonly Pause[];
       /** The number of workers that ran out of keys. */
       keylessWorkers?: number;
     };
+
+/** A period in which the process did not run. Times are in microseconds since the start of the run. */
+export interface Pause {
+  fromUs: number;
+  toUs: number;
+  isExcluded: boolean;
+}
 
 /** One thread's measurements for one window. A thread's windows are contiguous and never overlap. */
 export interface WindowReport {

@@ -7,7 +7,7 @@ import { RkvError } from '../../platform/rkv-error.js';
 import type { AgentReport } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { RecordedChunk } from '../workload/trace/index.js';
-import { isPaced } from './dispatch-load.js';
+import { needsTimerThread } from './choose-pacing.js';
 import { compileLate, isSlowLoad } from './late-compiling.js';
 import { monotonicUs } from './load-loop.js';
 import {
@@ -189,7 +189,7 @@ function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
     driver: _name,
     testDir: _testDir,
     cluster,
-    agents: _agents,
+    agents,
     thresholds: _thresholds,
     faults,
     ...shared
@@ -197,13 +197,16 @@ function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
   const isBundled = cluster !== undefined;
   // The live page can inject a fault into a store that rkv started at any time.
   const countsSlices = isBundled || plan.store?.launch !== undefined || faults.length > 0;
-  return { ...shared, isBundled, countsSlices };
+  const launch = plan.store?.launch;
+  const startedServers = cluster?.nodes ?? launch?.cluster?.nodes ?? (launch === undefined ? 0 : 1);
+  const machine = { loadThreads: plan.threads / (agents?.count ?? 1), startedServers };
+  return { ...shared, isBundled, countsSlices, machine };
 }
 
 export const localHost: LoadHost = {
   startDelayMs: 25,
   openThread: (plan) => {
-    const line = isPaced(plan) ? timerThread.open() : undefined;
+    const line = needsTimerThread(plan) ? timerThread.open() : undefined;
     const thread = 'object' in plan.driver ? openInThisThread(plan, line) : openWorker(plan, line);
     if (line !== undefined) thread.once('exit', () => timerThread.close(line));
     if (isSlowLoad(plan))

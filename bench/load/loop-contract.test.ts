@@ -2,9 +2,19 @@
 // both, and its log of requests is the oracle.
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { type Outcome, type TicketedContext, ticketMissing, ticketOk } from '../config/driver.js';
-import { basePlan, completeAll, errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
+import { LatencyHistogram } from '../statistics/index.js';
+import {
+  basePlan,
+  completeAll,
+  errorCodes,
+  runPromises,
+  runTickets,
+  sum,
+  type TestPlan,
+} from '../testing/run-loops.js';
 import { LoadClock } from './load-loop.js';
 import type { LoadPlan } from './load-plan.js';
+import { OwnPauses } from './own-pauses.js';
 import type { TicketedLoop } from './ticketed-loop.js';
 
 /** `hang` replies only when the request is cancelled, and `never` not even then. */
@@ -49,7 +59,7 @@ function resultOf(context: TicketedContext, outcome: Outcome): number {
 }
 
 const loops = {
-  promise: (plan: Partial<LoadPlan>, store: Store) =>
+  promise: (plan: Partial<TestPlan>, store: Store) =>
     runPromises(
       plan,
       (worker, { ownPuts }) => ({
@@ -67,7 +77,7 @@ const loops = {
         store.stopRun = () => loop.stop();
       },
     ),
-  ticketed: (plan: Partial<LoadPlan>, store: Store) =>
+  ticketed: (plan: Partial<TestPlan>, store: Store) =>
     runTickets(
       plan,
       (context, tickets, operationOf) => {
@@ -120,9 +130,10 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-const variants = Object.entries(loops).flatMap(([loop, run]) =>
-  Object.entries(modes).map(([name, mode]) => [loop, name, run, mode] as const),
-);
+const variants = Object.entries(loops).flatMap(([loop, run]) => [
+  ...Object.entries(modes).map(([name, mode]) => [loop, name, run, mode, false] as const),
+  [loop, 'an open loop that busy-polls', run, modes['an open loop']!, true] as const,
+]);
 
 const policies = {
   none: { max: 0, on: 'definite' },
@@ -193,12 +204,15 @@ test.each(retryRows)('$loop loop, $kind, reply $reply, retries $policy', async (
   expect(keys).toEqual(isRetried ? [keys[0], keys[0]] : [keys[0]]);
 });
 
-describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
-  async function run(changes: Partial<LoadPlan>, store: Store) {
-    const plan = { mode, operationsMax: 12, durationMs: Number.POSITIVE_INFINITY, timeoutMs: 60_000 };
+describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode, polls) => {
+  async function run(changes: Partial<TestPlan>, store: Store) {
+    const plan = { mode, polls, operationsMax: 12, durationMs: Number.POSITIVE_INFINITY, timeoutMs: 60_000 };
     const { end, reason, windows } = await runLoop({ ...plan, ...changes }, store);
     const errors = windows.flatMap(({ measured }) => measured.errors);
+    const latencies = new LatencyHistogram();
+    for (const { measured } of windows) latencies.mergeEncoded(measured.operations[0]!.latencies);
     return {
+      slowestMs: latencies.maxUs / 1000,
       end,
       reason,
       codes: errorCodes(windows),
@@ -308,6 +322,44 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
     const counts = await run({ operationsMax: 1, timeoutMs: 1, operations: visit(30_000) }, store);
     expect(counts).toMatchObject({ ok: 0, codes: { timeout: 1 }, definite: [false] });
     expect(store.count('put')).toBe(0);
+  });
+
+  /** The process stops for ten minutes while the fifth request is in flight. */
+  async function runPaused(stall: { beforeMs: number; afterMs: number }) {
+    const realNowUs = LoadClock.prototype.nowUs;
+    let skippedUs = 0;
+    vi.spyOn(LoadClock.prototype, 'nowUs').mockImplementation(function (this: LoadClock) {
+      return realNowUs.call(this) + skippedUs;
+    });
+    const store: Store = new Store((_, count) => {
+      if (count !== 5) return 'ok';
+      setTimeout(() => {
+        skippedUs = 600e6;
+        if (stall.afterMs === 0) store.cancel(0);
+        else setTimeout(() => store.cancel(0), stall.afterMs);
+      }, stall.beforeMs);
+      return 'hang';
+    });
+    // Gaps that a busy machine causes are not part of the script.
+    const pauses = new OwnPauses((fromUs, toUs) => ({ fromUs, toUs: toUs - fromUs > 500e6 ? toUs : fromUs }));
+    const timeoutMs = stall.beforeMs + stall.afterMs === 0 ? 60_000 : 3_600_000;
+    const counts = await run({ workerIds: [1], concurrentWorkers: 1, pauses, timeoutMs }, store);
+    return { ...counts, isExcluded: pauses.pauses.map(({ isExcluded }) => isExcluded) };
+  }
+
+  test('leaves a pause of the process out of latencies and timeouts', async () => {
+    const counts = await runPaused({ beforeMs: 0, afterMs: 0 });
+    expect(counts).toMatchObject({ ok: 12, failed: 0, isExcluded: [true] });
+    expect(counts.slowestMs).toBeLessThan(60_000);
+  });
+
+  test.each([
+    ['before', { beforeMs: 450, afterMs: 0 }],
+    ['after', { beforeMs: 0, afterMs: 600 }],
+  ])('counts a pause in full if the store stalls %s it', async (_, stall) => {
+    const counts = await runPaused(stall);
+    expect(counts).toMatchObject({ ok: 12, isExcluded: [false] });
+    expect(counts.slowestMs).toBeGreaterThan(599_000);
   });
 
   test('ends at the operation limit although one operation never settles', async () => {

@@ -7,6 +7,7 @@ import { loadGeneratorResources, resourcesOfPlan } from './generator-resources.j
 import type { LoadClock, LoadLoopOptions } from './load-loop.js';
 import type { FromLoadThread, LoadPlan } from './load-plan.js';
 import { OperationRecorder } from './operation-recorder.js';
+import { OwnPauses, PostponedDispatch, type StoppedDuring } from './own-pauses.js';
 import { PreciseTimer, type TimerLine } from './precise-timer.js';
 import { PromiseLoop, type PromiseLoopOptions } from './promise-loop.js';
 import type { ThreadProbe } from './resource-probe.js';
@@ -23,13 +24,11 @@ export interface OpenLoad {
   /** Sends any buffered records. */
   flush(): void;
   close(): Promise<void>;
-  /**
-   * Returns the 99th percentile of how late this machine wakes a sleeping thread, or undefined if operations
-   * run back to back.
-   */
-  wakeLateMs(): number | undefined;
-  /** Returns the number of workers that ran out of keys. */
-  keylessWorkers(): number;
+  /** Returns what the thread reports about the load at its end. */
+  facts(): Pick<
+    Extract<FromLoadThread, { kind: 'finished' }>,
+    'wakeLateMs' | 'hasPolled' | 'pauses' | 'keylessWorkers'
+  >;
 }
 
 export interface LoadParts {
@@ -40,6 +39,8 @@ export interface LoadParts {
   /** Whether the load has the thread to itself. */
   ownsThread: boolean;
   probe: ThreadProbe;
+  /** Without it, every long gap between two clock readings is a pause of the process. */
+  stoppedDuring?: StoppedDuring | undefined;
   post(message: FromLoadThread, transfer?: ArrayBuffer[]): void;
   onEnd: LoadLoopOptions['onEnd'];
 }
@@ -57,7 +58,11 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
     : undefined;
   const isOpen = plan.mode.kind === 'rate';
   const measuredUs = { from: plan.warmUpMs * 1000, to: (plan.warmUpMs + plan.durationMs) * 1000 };
-  const dispatch = createDispatch(plan, workload, (operation, dueUs) => recorder.dropped(operation, dueUs));
+  const pauses = new OwnPauses(parts.stoppedDuring);
+  const planned = createDispatch(plan, workload, (operation, dueUs) =>
+    recorder.dropped(operation, dueUs + pauses.shiftUs),
+  );
+  const dispatch = planned && new PostponedDispatch(planned, pauses);
   let endUs = (): number => Number.POSITIVE_INFINITY;
   let waitedUs = (): number => 0;
   let takeSleptMs = (): number => 0;
@@ -78,11 +83,11 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
     reportSamples: (samples) => post({ kind: 'samples', samples }, [samples.buffer as ArrayBuffer]),
     startEpochMs: () => clock.startEpochMs,
     takeSchedule: (nowUs) => meter?.take(nowUs) ?? null,
-    takeThread: () => probe.take(waitedUs(), takeSleptMs()),
+    takeThread: () => pauses.withoutPauses(probe.take(waitedUs(), takeSleptMs())),
     slices: plan.countsSlices === true ? new SliceCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
-  const { loop, begin, close } = await openLoop(driver, { meter, ...common });
+  const { loop, begin, close } = await openLoop(driver, { meter, pauses, ...common });
   endUs = () => loop.endUs;
   waitedUs = () => loop.waitedUs;
   takeSleptMs = () => loop.takeSleptMs();
@@ -98,8 +103,12 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
       timer?.close();
       await close();
     },
-    wakeLateMs: () => timer?.lateP99Ms,
-    keylessWorkers: () => workload.keylessWorkers,
+    facts: () => ({
+      wakeLateMs: timer?.lateP99Ms,
+      hasPolled: isOpen && timer === undefined,
+      pauses: pauses.pauses,
+      keylessWorkers: workload.keylessWorkers,
+    }),
   };
 }
 

@@ -4,7 +4,6 @@
 import { ticketMismatch, ticketMissing } from '../config/driver.js';
 import { casCreateStep, casReplaceStep } from './atomic-operations.js';
 import type { LoadPlan } from './load-plan.js';
-import type { WindowRecorder } from './window-recorder.js';
 import type { Workload } from './workload.js';
 
 /** How long a driver may take to cancel a request. After that, the timeout is counted and not retried. */
@@ -85,7 +84,7 @@ export function retryPauseMs(
  * Adds a miss or a failed comparison to the counts. Both are successes, so call this after `recorder.ok`.
  * `result` is one of the ticket codes.
  */
-export function countReply(recorder: WindowRecorder, operation: number, result: number, dueUs: number): void {
+export function countReply(recorder: Record<'missing' | 'mismatched', (operation: number, dueUs: number) => void>, operation: number, result: number, dueUs: number): void {
   if (result === ticketMissing) recorder.missing(operation, dueUs);
   else if (result === ticketMismatch) recorder.mismatched(operation, dueUs);
 }

@@ -1,6 +1,24 @@
-// Starts the operations of a load thread when they are due, and lets the thread sleep in between.
+// Starts the operations of a load thread when they are due, and lets the thread sleep in between. With a
+// core to spare, an open loop uses polling-pacer.ts instead.
+import { localServers } from './choose-pacing.js';
 import type { LoadClock } from './load-loop.js';
 import type { LoadPlan } from './load-plan.js';
+import { PollingPacer } from './polling-pacer.js';
+
+/** Tells a load loop when its next operation is due. */
+export interface LoopPacer {
+  /** Total time spent spinning or blocked with nothing else to do. */
+  readonly waitedUs: number;
+  /** Returns the longest time since the last call for which the pacer held up the event loop on purpose. */
+  takeSleptMs(): number;
+  /**
+   * Schedules `onDue` for `dueUs`, replacing the previous deadline. Infinity cancels the call. `laterUs` is a
+   * hint for the deadline after `dueUs`.
+   */
+  arm(dueUs: number, laterUs: number): void;
+  /** Call this when the thread has done work since the last event loop turn. */
+  interrupted(): void;
+}
 
 /** Calls `onWake` shortly after a deadline, or blocks the thread until a given time. */
 export interface WakeTimer {
@@ -85,7 +103,7 @@ const graceUsMin = 1500;
  * Starts operations when they are due. If the thread wakes early, the event loop spins for the remaining
  * microseconds.
  */
-export class Pacer {
+export class Pacer implements LoopPacer {
   readonly #options: PacerOptions;
   readonly #turn = (): void => this.#onTurn();
   readonly #late = (): void => {
@@ -114,22 +132,16 @@ export class Pacer {
     options.timer.onWake = () => this.#check();
   }
 
-  /** Total time spent spinning or blocked with nothing else to do. */
   get waitedUs(): number {
     return this.#waitedUs;
   }
 
-  /** Returns the longest intentional sleep since the last call. */
   takeSleptMs(): number {
     const sleptMs = this.#sleptUsMax / 1000;
     this.#sleptUsMax = 0;
     return sleptMs;
   }
 
-  /**
-   * Schedules `onDue` for `dueUs`, replacing the previous deadline. Infinity cancels the call. `laterUs` is a
-   * hint for the deadline after `dueUs`.
-   */
   arm(dueUs: number, laterUs: number): void {
     const isSet = dueUs === this.#dueUs && !this.#isInGrace;
     // Even if the deadline is unchanged, the thread may have become idle and can now sleep.
@@ -140,7 +152,6 @@ export class Pacer {
     if (dueUs < Number.POSITIVE_INFINITY) this.#wait();
   }
 
-  /** Call this when the thread has done work since the last event loop turn. */
   interrupted(): void {
     this.#isInterrupted = true;
   }
@@ -223,30 +234,33 @@ function leadAfter(gapUs: number, leadUs: number): number {
   return Math.min(leadUsMax, Math.max(leadUs, gapUs * leadShare));
 }
 
-export function createPacer(
-  clock: LoadClock,
-  { endpoints }: Pick<LoadPlan, 'endpoints'>,
-  timer: WakeTimer,
-  onDue: () => void,
-  isIdle?: () => boolean,
-): Pacer {
+interface PacedLoad {
+  clock: LoadClock;
+  plan: LoadPlan;
+  /** Without a timer, the pacer busy-polls. */
+  timer: WakeTimer | undefined;
+  /** Whether the thread may be blocked while no reply is outstanding. */
+  mayBlock: boolean;
+  isWaiting(): boolean;
+  onDue(): void;
+}
+
+export function createPacer({ clock, plan, timer, mayBlock, isWaiting, onDue }: PacedLoad): LoopPacer {
+  const common = {
+    nowUs: () => clock.nowUs(),
+    onNextTurn: (callback: () => void) => void setImmediate(callback),
+    onDue,
+  };
+  if (timer === undefined) return new PollingPacer({ ...common, mayBlock, isWaiting });
   let later: NodeJS.Timeout | undefined;
   const onLater = (callback: () => void): void => {
     if (later === undefined) later = setTimeout(callback, 1).unref();
     else later.refresh();
   };
   return new Pacer({
-    idling: isIdle && { isIdle, onLater },
-    restUs: endpoints.some(({ host }) => localHostPattern.test(host)) ? restUsWithLocalStore : 0,
-    nowUs: () => clock.nowUs(),
+    ...common,
+    idling: mayBlock ? { isIdle: () => !isWaiting(), onLater } : undefined,
+    restUs: localServers(plan) > 0 ? restUsWithLocalStore : 0,
     timer,
-    onNextTurn: (callback) => void setImmediate(callback),
-    onDue,
   });
 }
-
-/**
- * Matches Unix sockets and loopback addresses. A store without any endpoint does not count as local, because
- * it runs in the load thread itself and does not compete for a core.
- */
-const localHostPattern = /^(?:\/|127\.|::1$|localhost$)/;

@@ -23,7 +23,7 @@ import {
   ownPutMissing,
   retryPauseMs,
 } from './operation-rules.js';
-import { createPacer, type Pacer, type WakeTimer } from './pacer.js';
+import { createPacer, type LoopPacer, type WakeTimer } from './pacer.js';
 import {
   applyOutcomes,
   crash,
@@ -45,7 +45,7 @@ export interface PromiseLoopOptions extends LoadLoopOptions {
   workload: Workload;
   /** Decides when each worker starts. Undefined if operations run back to back. */
   dispatch: Dispatch | undefined;
-  /** Wakes the thread when the next operation is due. */
+  /** Wakes the thread when the next operation is due. Without it, a paced load busy-polls. */
   timer: WakeTimer | undefined;
   /** Records reads and writes in a verified run. */
   verifier?: OperationRecorder | undefined;
@@ -63,7 +63,7 @@ export class PromiseLoop {
   readonly #recording: TraceRecorder | undefined;
   readonly #workload: Workload;
   readonly #dispatch: Dispatch | undefined;
-  readonly #pacer: Pacer | undefined;
+  readonly #pacer: LoopPacer | undefined;
   readonly #timedOut: number;
   /** The workers whose request timed out and will be retried once the driver returns, and since when. */
   readonly #cancelledUs = new Map<number, number>();
@@ -118,7 +118,10 @@ export class PromiseLoop {
         return this.#working === this.#loop.stuck ? 'blocked' : 'running';
       },
     });
-    if (dispatch !== undefined) this.#pacer = createPacer(clock, plan, options.timer!, () => this.#onDue());
+    if (dispatch === undefined) return;
+    const isWaiting = (): boolean => this.#loop.inFlight > 0;
+    const { timer } = options;
+    this.#pacer = createPacer({ clock, plan, timer, mayBlock: false, isWaiting, onDue: () => this.#onDue() });
   }
 
   /** Returns the session options that belong to the worker with this index in the thread. */
@@ -343,6 +346,8 @@ export class PromiseLoop {
       loop.stuck--;
       return this.#followingOf(returned);
     }
+    const serviceUs = loop.chargedUs(worker, startedUs);
+    const responseUs = loop.chargedUs(worker, this.#intendedUs[worker]!);
     loop.startedUs[worker] = Number.POSITIVE_INFINITY;
     loop.inFlight--;
     if (this.#cancelledUs.size > 0 && this.#cancelledUs.delete(worker)) {
@@ -351,7 +356,8 @@ export class PromiseLoop {
       return 'stop';
     }
     const operation = this.#workload.operation[worker]!;
-    const serviceUs = loop.nowUs - startedUs;
+    // A pause of the process postpones the operation.
+    this.#intendedUs[worker] = loop.nowUs - responseUs;
     // Each step was verified and counted when it ended.
     if (this.#workload.steps[operation] !== undefined) return this.#record(worker, returned, serviceUs);
     this.#verifier?.ended(worker, operation, returned, { callUs: startedUs, returnUs: loop.nowUs });

@@ -5,6 +5,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { loadDriver } from './find-driver.js';
+import { type Heartbeat, startHeartbeat } from './heartbeat.js';
 import { LoadClock } from './load-loop.js';
 import type { FromLoadThread, LoadPlan, LoopEnd, ToLoadThread } from './load-plan.js';
 import { type OpenLoad, openLoad } from './open-load.js';
@@ -18,7 +19,7 @@ const closeTimeoutMs = 2000;
 export interface ServedLoad {
   plan: LoadPlan;
   port: MessagePort;
-  /** The connection to the timer thread. It is needed only if operations start at set times. */
+  /** The connection to the timer thread. Without it, a paced load busy-polls. */
   line: TimerLine | undefined;
   /** Whether the load has the thread to itself. */
   ownsThread: boolean;
@@ -34,6 +35,8 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
   const clock = new LoadClock();
   const probe = new ThreadProbe();
   let load: OpenLoad | undefined;
+  let heartbeat: Heartbeat | undefined;
+  port.once('close', () => void heartbeat?.stop());
   let isBegun = false;
   let isStopped = false;
   let startLateMs = 0;
@@ -44,7 +47,10 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
   const onEnd = (end: LoopEnd, reason?: string): void => void finish(end, reason);
   const opening = loadDriver(plan.driver).then(async (driver) => {
     if (plan.mode.kind === 'rate') await rehearse({ plan, driver, line, ownsThread, probe });
-    return openLoad({ plan, driver, clock, line, ownsThread, probe, post, onEnd });
+    // A ticketed driver never blocks the thread.
+    if (driver.openTicketed === undefined) heartbeat = await startHeartbeat(clock);
+    const stoppedDuring = heartbeat?.stoppedDuring;
+    return openLoad({ plan, driver, clock, line, ownsThread, probe, stoppedDuring, post, onEnd });
   });
 
   port.on('message', (message: ToLoadThread) => {
@@ -83,8 +89,7 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
     probe.stop();
     load!.flush();
     const timeout = setTimeout(abandon, closeTimeoutMs);
-    const seen = { startLateMs, wakeLateMs: load!.wakeLateMs(), keylessWorkers: load!.keylessWorkers() };
-    post({ kind: 'finished', end, reason, ...seen });
+    post({ kind: 'finished', end, reason, startLateMs, ...load!.facts() });
     await load!.close().catch(() => {});
     clearTimeout(timeout);
     port.close();

@@ -33,7 +33,7 @@ import {
   retryPauseMs,
   stepAfter,
 } from './operation-rules.js';
-import { createPacer, type Pacer, type WakeTimer } from './pacer.js';
+import { createPacer, type LoopPacer, type WakeTimer } from './pacer.js';
 import { ReplyBatching } from './reply-batching.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import type { WindowRecorder } from './window-recorder.js';
@@ -61,7 +61,7 @@ interface TicketedLoopOptions extends LoadLoopOptions {
   driverOptions: DriverOptions;
   /** Decides when each worker starts. Undefined if operations run back to back. */
   dispatch: Dispatch | undefined;
-  /** Wakes the thread when the next operation is due. */
+  /** Wakes the thread when the next operation is due. Without it, a paced load busy-polls. */
   timer: WakeTimer | undefined;
   /** Whether the load has the thread to itself, and may block it while no operation is in flight. */
   ownsThread: boolean;
@@ -90,7 +90,7 @@ export class TicketedLoop implements TicketedContext {
   readonly #clock: LoadLoopOptions['clock'];
   readonly #busyPoll: BusyPoll | undefined;
   readonly #dispatch: Dispatch | undefined;
-  readonly #pacer: Pacer | undefined;
+  readonly #pacer: LoopPacer | undefined;
   /** In an open loop, response times are measured from when an operation was due. */
   readonly #isOpen: boolean;
   /** Whether response times can differ from service times, as they do in an open loop or with retries. */
@@ -180,8 +180,9 @@ export class TicketedLoop implements TicketedContext {
     });
     this.#dispatch = dispatch;
     if (dispatch !== undefined) {
-      const isIdle = options.ownsThread ? (): boolean => this.#loop.inFlight === 0 : undefined;
-      this.#pacer = createPacer(clock, plan, options.timer!, () => this.#onDue(), isIdle);
+      const { timer, ownsThread: mayBlock } = options;
+      const isWaiting = (): boolean => this.#loop.inFlight > 0;
+      this.#pacer = createPacer({ clock, plan, timer, mayBlock, isWaiting, onDue: () => this.#onDue() });
     } else if (plan.busyPoll) {
       this.#busyPoll = new BusyPoll({
         nowUs: () => clock.nowUs(),
@@ -309,8 +310,8 @@ export class TicketedLoop implements TicketedContext {
     if (result >= ticketFailed) result = this.#failSteps(ticket, operation, result);
     if (result === ticketMissing && this.#workload.isOwn(operation)) result = this.#ownMissing;
     if (result >= ticketFailed && this.#isRetried(ticket, operation, result)) return;
-    const serviceUs = loop.nowUs - loop.startedUs[ticket]!;
-    const responseUs = this.#hasIntended ? loop.nowUs - this.#intendedUs[ticket]! : serviceUs;
+    const serviceUs = loop.chargedUs(ticket, loop.startedUs[ticket]!);
+    const responseUs = this.#hasIntended ? loop.chargedUs(ticket, this.#intendedUs[ticket]!) : serviceUs;
     this.#recording?.add(ticket, loop.nowUs - responseUs);
     if (result < ticketFailed) {
       this.#recorder.ok(operation, 1, responseUs, serviceUs, loop.nowUs);

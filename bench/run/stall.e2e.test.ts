@@ -2,8 +2,9 @@
 //
 // Other work on the machine only adds latency, so this test asserts lower bounds, which hold on any machine.
 // `npm run perf -- stall` checks that the percentiles are not too high either.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { resultsSchema } from '../../results/schema.js';
 import { startRkv, until, withFolder } from '../testing/run-rkv.js';
@@ -31,5 +32,46 @@ test.skipIf(redisMissing)('a stall counts against every operation that was due d
     expect(responseTimeMs!.p99).toBeGreaterThan(0.97 * 950);
     // Only the 10 operations in flight met the stall at the store, so service times alone would hide it.
     expect(serviceTimeMs!.p95).toBeLessThan(responseTimeMs!.p95 / 2);
+  });
+});
+
+/** Suspends rkv for 2 s, which is twice the timeout, in the middle of a run. */
+async function suspendedRun(load: readonly string[]) {
+  return withFolder(async (folder) => {
+    const phases = ['--duration', '4s', '--report-interval', '250ms', '--operations', 'put=1'];
+    const run = startRkv(['bench', 'run', ...load, ...phases, '--no-charts', '--quiet', '--results', folder]);
+    const summary = join(folder, 'current', 'summary.csv');
+    await until('the first row', () => existsSync(summary) && /\n\d/.test(readFileSync(summary, 'utf8')));
+    run.child.kill('SIGSTOP');
+    await sleep(2000);
+    run.child.kill('SIGCONT');
+    const { stdout } = await run.ended;
+    const text = readFileSync(join(folder, 'current', 'results.json'), 'utf8');
+    return { stdout, ...resultsSchema.parse(JSON.parse(text)) };
+  });
+}
+
+test.concurrent.each([
+  ['a ticketed driver', ['--driver', 'null', '--rate', '200', '--no-busy-poll']],
+  ['a promise driver', ['--driver', 'memory', '--rate', '200', '--no-busy-poll']],
+])('a pause of rkv is reported and not charged to the store, with %s', async (_, load) => {
+  const { stdout, total, generator } = await suspendedRun([...load, '--timeout', '1s']);
+  expect(stdout).toMatch(/rkv itself did not run for/i);
+  expect(generator.pacing).toBe('sleep');
+  expect(generator.pauses).toContainEqual(expect.objectContaining({ isExcluded: true }));
+  expect(total.failed).toBe(0);
+  expect(total.responseTimeMs!.max).toBeLessThan(1500);
+});
+
+test.concurrent('a driver that blocks its thread is not mistaken for a pause of rkv', async () => {
+  await withFolder(async (folder) => {
+    const driver = join(folder, 'blocking.mjs');
+    const block = 'if (++calls === 20) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500)';
+    const session = `{ run() { ${block}; return { kind: 'ok' }; } }`;
+    writeFileSync(driver, `let calls = 0; export default { name: 'blocking', open: () => (${session}) };`);
+    const load = ['--driver', driver, '--rate', '100', '--max-operations', '200', '--operations', 'put=1'];
+    const { stdout } = await startRkv(['bench', 'run', ...load, '--no-charts', '--json', '--results', folder])
+      .ended;
+    expect(resultsSchema.parse(JSON.parse(stdout)).total.responseTimeMs!.p95).toBeGreaterThan(800);
   });
 });

@@ -17,6 +17,7 @@ import {
   type ThreadReport,
   type WindowReport,
 } from '../load/load-plan.js';
+import { type OwnPauses, PostponedDispatch } from '../load/own-pauses.js';
 import type { WakeTimer } from '../load/pacer.js';
 import { PromiseLoop } from '../load/promise-loop.js';
 import { TicketedLoop } from '../load/ticketed-loop.js';
@@ -72,13 +73,21 @@ interface LoopResult {
   windows: WindowReport[];
 }
 
+/** By default, a paced load sleeps, and a jump of the clock is time that really passed. */
+export interface TestPlan extends LoadPlan {
+  polls?: boolean;
+  pauses?: OwnPauses;
+}
+
 /** Builds everything that a load loop needs. */
-function partsFor(plan: LoadPlan, windows: WindowReport[]) {
+function partsFor(plan: TestPlan, windows: WindowReport[]) {
   const clock = new LoadClock();
   const workload = new Workload(plan);
   const isOpen = plan.mode.kind === 'rate';
   const measuredUs = { from: plan.warmUpMs * 1000, to: (plan.warmUpMs + plan.durationMs) * 1000 };
-  const dispatch = createDispatch(plan, workload, (operation, dueUs) => recorder.dropped(operation, dueUs));
+  const { pauses } = plan;
+  const planned = createDispatch(plan, workload, (operation, dueUs) => recorder.dropped(operation, dueUs));
+  const dispatch = planned && pauses ? new PostponedDispatch(planned, pauses) : planned;
   const meter =
     isOpen && dispatch !== undefined
       ? new ScheduleMeter(dispatch, measuredUs, () => plannedMs(plan) * 1000)
@@ -97,7 +106,8 @@ function partsFor(plan: LoadPlan, windows: WindowReport[]) {
     takeThread: idleThread,
   });
   clock.startAt({ atUs: monotonicUs(), atEpochMs: Date.now() });
-  return { plan, clock, recorder, workload, dispatch, meter, timer: timeoutTimer(clock), ownsThread: false };
+  const timer = plan.polls === true ? undefined : timeoutTimer(clock);
+  return { plan, clock, recorder, workload, dispatch, meter, timer, pauses, ownsThread: false };
 }
 
 /** A wake timer that uses `setTimeout` instead of the timer thread. */
@@ -117,7 +127,7 @@ function timeoutTimer(clock: LoadClock): WakeTimer {
 }
 
 export function runPromises(
-  changes: Partial<LoadPlan>,
+  changes: Partial<TestPlan>,
   open: (worker: number, options: Pick<WorkerOptions, 'ownPuts' | 'resent'>) => Session,
   onBegin: (loop: PromiseLoop) => void = () => {},
 ): Promise<LoopResult> {
@@ -137,7 +147,7 @@ export function runPromises(
  * time.
  */
 export function runTickets(
-  { batchesConnections = false, ...changes }: Partial<LoadPlan & Pick<TicketedSession, 'batchesConnections'>>,
+  { batchesConnections = false, ...changes }: Partial<TestPlan & Pick<TicketedSession, 'batchesConnections'>>,
   answer: (context: TicketedContext, tickets: number[], operationOf: (ticket: number) => number) => void,
   expire: (context: TicketedContext, ticket: number) => void = () => {},
   abandon: (ticket: number) => void = () => {},

@@ -1,0 +1,87 @@
+// Starts the operations of an open loop when they are due, without ever letting the thread sleep. Waking a
+// thread takes longer than a fast store needs to reply, and would count as the store's latency.
+
+interface PollingPacerOptions {
+  nowUs(): number;
+  /** Calls back after the event loop has checked its sockets. */
+  onNextTurn(callback: () => void): void;
+  onDue(): void;
+  /** Returns true while a reply is outstanding. */
+  isWaiting(): boolean;
+  /** Whether the thread may stay out of its event loop while no reply is outstanding. */
+  mayBlock: boolean;
+}
+
+/** An idle thread returns to its event loop this often, for messages and timers. */
+const spinUsMax = 1000;
+
+const spinCell = new Int32Array(1);
+/** About a microsecond of work. */
+const spinRounds = 2000;
+
+export class PollingPacer {
+  readonly #options: PollingPacerOptions;
+  readonly #turn = (): void => this.#onTurn();
+  #dueUs = Number.POSITIVE_INFINITY;
+  #isTurning = false;
+  /** When the current event loop turn began, and whether the thread has done work since. */
+  #turnedAtUs = 0.5;
+  #isInterrupted = false;
+  #waitedUs = 0.5;
+
+  constructor(options: PollingPacerOptions) {
+    this.#options = options;
+  }
+
+  get waitedUs(): number {
+    return this.#waitedUs;
+  }
+
+  takeSleptMs(): number {
+    return this.#options.mayBlock ? spinUsMax / 1000 : 0;
+  }
+
+  arm(dueUs: number): void {
+    this.#dueUs = dueUs;
+    if (!this.#isTurning) this.#requestTurn(this.#options.nowUs());
+  }
+
+  interrupted(): void {
+    this.#isInterrupted = true;
+  }
+
+  #requestTurn(nowUs: number): void {
+    this.#isTurning = this.#dueUs < Number.POSITIVE_INFINITY || this.#options.isWaiting();
+    if (!this.#isTurning) return;
+    this.#turnedAtUs = nowUs;
+    this.#isInterrupted = false;
+    this.#options.onNextTurn(this.#turn);
+  }
+
+  #onTurn(): void {
+    const options = this.#options;
+    const fromUs = options.nowUs();
+    const isIdle = options.mayBlock && this.#dueUs < Number.POSITIVE_INFINITY && !options.isWaiting();
+    let nowUs = isIdle ? this.#spin(fromUs, Math.min(this.#dueUs, fromUs + spinUsMax)) : fromUs;
+    this.#waitedUs += nowUs - (this.#isInterrupted ? fromUs : this.#turnedAtUs);
+    if (nowUs >= this.#dueUs) {
+      this.#dueUs = Number.POSITIVE_INFINITY;
+      options.onDue();
+      nowUs = options.nowUs();
+    }
+    this.#requestTurn(nowUs);
+  }
+
+  /**
+   * Event loop turns and clock readings both allocate, and every garbage collection delays an operation. The
+   * thread therefore waits here, and reads the clock at full speed only for the last few microseconds.
+   */
+  #spin(fromUs: number, untilUs: number): number {
+    let nowUs = fromUs;
+    while (nowUs < untilUs) {
+      if (untilUs - nowUs > 5) for (let round = 0; round < spinRounds; round++) spinCell[0]! ^= round;
+      nowUs = this.#options.nowUs();
+    }
+    return nowUs;
+  }
+}
