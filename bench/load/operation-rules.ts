@@ -84,7 +84,12 @@ export function retryPauseMs(
  * Adds a miss or a failed comparison to the counts. Both are successes, so call this after `recorder.ok`.
  * `result` is one of the ticket codes.
  */
-export function countReply(recorder: Record<'missing' | 'mismatched', (operation: number, dueUs: number) => void>, operation: number, result: number, dueUs: number): void {
+export function countReply(
+  recorder: Record<'missing' | 'mismatched', (operation: number, dueUs: number) => void>,
+  operation: number,
+  result: number,
+  dueUs: number,
+): void {
   if (result === ticketMissing) recorder.missing(operation, dueUs);
   else if (result === ticketMismatch) recorder.mismatched(operation, dueUs);
 }
