@@ -350,6 +350,15 @@ const configSchema = z.object({
   driverOptions: z.record(z.string(), z.unknown()),
 });
 
+/** A period of at least 0.5 s in which rkv did not run. Times count from the start of the warm-up. */
+const generatorPauseSchema = z.object({
+  fromSeconds: z.number(),
+  toSeconds: z.number(),
+  /** Whether latencies and timeouts exclude the pause. They do not if the store was also stalling. */
+  isExcluded: z.boolean(),
+});
+export type GeneratorPause = z.infer<typeof generatorPauseSchema>;
+
 /** The load generator's own resource usage. With agents, each field is the sum or the worst value. */
 const generatorSchema = z.object({
   /** The generator's user and system CPU time per operation, including warm-up and cool-down. */
@@ -371,6 +380,9 @@ const generatorSchema = z.object({
    * delay.
    */
   wakeLateMs: z.number().optional(),
+  /** How an open loop waited between operations. It is `sleep` if any load thread slept. */
+  pacing: z.enum(['busy-poll', 'sleep']).optional(),
+  pauses: z.array(generatorPauseSchema).optional(),
   rssBytesMax: z.number(),
   /** Resident memory after one minute (or at the start of a shorter run) and at the end. */
   rssBytesEarly: z.number(),

@@ -113,7 +113,7 @@ export const runFlags = {
   busyPoll: {
     type: 'switch',
     group: 'store',
-    help: 'In a closed loop, busy-poll when few replies are pending (default: on; --no-busy-poll saves CPU time)',
+    help: 'Busy-poll instead of sleeping, for more exact latencies (default: on; --no-busy-poll saves CPU time)',
     default: true,
   },
   serverMetrics: {

@@ -290,7 +290,7 @@ const settings = {
    * threw).
    */
   shutdownOnError: z.union([z.boolean(), count]).optional(),
-  /** In a closed loop, built-in drivers busy-poll when few operations are in flight. */
+  /** Load threads busy-poll: in an open loop if a core is free, and in a closed loop when few replies are pending. */
   busyPoll: z.boolean().optional(),
   reportInterval: durationMs.optional(),
   /** The number of load threads. Workers are spread evenly over them. */

@@ -27,6 +27,7 @@ export const flawKinds = {
   'too-few-samples': { cause: 'run' },
   'machine-starved': { cause: 'machine' },
   'generator-saturated': { cause: 'generator' },
+  'generator-paused': { cause: 'generator' },
   'generator-late': { cause: 'generator' },
   'rate-not-reached': { cause: 'generator' },
   'too-few-workers': { cause: 'generator' },

@@ -3,6 +3,7 @@ import type { Flaw } from '../../results/flaws.js';
 import type {
   AgentReport,
   ErrorCount,
+  GeneratorPause,
   LatencyStatistics,
   MachineLoad,
   OperationStatistics,
@@ -63,6 +64,8 @@ export interface VerdictInput {
   steadyState: SteadyState;
   /** Periods without a success that no fault explains. */
   silences: readonly Silence[];
+  /** Periods in which rkv itself did not run. */
+  pauses?: readonly GeneratorPause[];
   /** Set only in a verified run. */
   verification: Verification | undefined;
 }

@@ -4,6 +4,7 @@ import type { Flaw } from '../../results/flaws.js';
 import type { Verdict } from '../../results/schema.js';
 import { generatorFlaws, limitFlaws } from './judge-generator.js';
 import { disturbedFlaws, tooSmallFlaws, trendFlaws } from './judge-measurement.js';
+import { pauseFlaws } from './judge-pauses.js';
 import { failingFlaws, invalidFlaws, lostFlaws, missFlaws } from './judge-store.js';
 import { otherMachine, sentences, type VerdictInput } from './verdict-input.js';
 
@@ -16,16 +17,18 @@ export function verdictOf(input: VerdictInput): Verdict {
   const limits = limitFlaws(input);
   const lost = [...lostFlaws(input), ...limits.filter(({ cause }) => cause === 'store')];
   const disturbed = disturbedFlaws(input);
+  const paused = pauseFlaws(input);
   const flaws = [
     ...lost,
+    ...paused,
     ...failingFlaws(input),
     ...disturbed,
     ...missFlaws(input),
     ...(input.isRunning === true ? [] : tooSmallFlaws(input)),
     ...generatorFlaws(input),
     ...limits.filter(({ cause }) => cause !== 'store'),
-    // Skip the trend test after an outage, which would otherwise be mistaken for a missing warm-up.
-    ...(lost.length > 0 ? [] : trendFlaws(input, disturbed.length > 0)),
+    // Skip the trend test after an outage or a pause, which would otherwise be mistaken for a missing warm-up.
+    ...(lost.length + paused.length > 0 ? [] : trendFlaws(input, disturbed.length > 0)),
   ];
   // If other programs disturbed the machine, the text need not add that the generator was late.
   const isExplained = ({ cause, advice }: Flaw): boolean =>

@@ -20,9 +20,11 @@ import { redactOutcome } from '../config/redact-plan.js';
 import { explainsSilence, faultAnnotations } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import { faultReports } from '../faults/measure-faults.js';
+import { isMostlyPaused } from '../judge/judge-pauses.js';
 import { runningVerdictOf, type VerdictInput, verdictOf } from '../judge/verdict.js';
 import { endsOfAll } from '../load/load-plan.js';
 import type { ThreadEnd } from '../load/load-threads.js';
+import { mergePauses } from '../load/merge-pauses.js';
 import { machineFacts, type ResourceTotals } from '../load/resource-probe.js';
 import { latencyStatistics, type Silence, steadyStateOf } from '../statistics/index.js';
 import { capacities, type MachineReading, machineLoad } from '../stores/probes/machine-watch.js';
@@ -196,6 +198,8 @@ function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInp
     ...(resources.proxyUtilization === undefined ? {} : { proxyUtilization: resources.proxyUtilization }),
     scheduleLagMs: lagsOf({ plan, collector }),
     ...(wakes.length === 0 ? {} : { wakeLateMs: Math.max(...wakes) }),
+    ...(plan.mode.kind === 'rate' && { pacing: ends.every((end) => end.hasPolled) ? 'busy-poll' : 'sleep' }),
+    pauses: mergePauses(ends),
     eventLoopDelayMs: { p99: health.loopDelays.p99Ms, max: health.loopDelays.maxMs },
     gcPauses: { count: health.gcPauses, totalMs: health.gcMs, maxMs: health.gcMaxMs },
     rssBytesMax: resources.rssBytesMax,
@@ -234,6 +238,7 @@ function verdictInput(
   }: RunSoFar & Partial<Pick<ResultsInput, 'agents' | 'ends' | 'verification'>>,
 ): VerdictInput {
   const { responseTimeMs, serviceTimeMs } = total;
+  const pauses = mergePauses(ends);
   return {
     ok: total.ok,
     failed: total.failed,
@@ -262,7 +267,10 @@ function verdictInput(
     agents,
     isSteadyLoad: isConstantLoad(plan) && plan.faults.length === 0 && faults.length === 0,
     steadyState,
-    silences: unexplainedSilences(collector, plan, { faults, serviceP99Ms: serviceTimeMs?.p99 ?? 0 }),
+    silences: unexplainedSilences(collector, plan, { faults, serviceP99Ms: serviceTimeMs?.p99 ?? 0 }).filter(
+      (silence) => !isMostlyPaused(silence, pauses),
+    ),
+    pauses,
     verification,
   };
 }

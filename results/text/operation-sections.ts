@@ -190,9 +190,18 @@ export function loadSection(results: Results): Section {
 }
 
 /** Describes what rkv itself added to the latencies of an open loop. */
-function ownShare({ generator: { scheduleLagMs: lag } }: Results): Part[] {
+function ownShare({ generator }: Results): Part[] {
+  const { scheduleLagMs: lag, gcPauses, eventLoopDelayMs, pauses = [], pacing } = generator;
   if (lag === null) return [];
   const p99 = isSupported('p99', lag.count) ? [`p99 ${formatPercentileMs(lag.p99)}`] : [];
   const text = [`p50 ${formatPercentileMs(lag.p50)}`, ...p99, `max ${formatLatencyMs(lag.max)}`].join(', ');
-  return [{ name: "rkv's own lag", text }];
+  const stopsMs = pauses.map(({ fromSeconds, toSeconds }) => 1000 * (toSeconds - fromSeconds));
+  const pauseMs = Math.max(gcPauses?.maxMs ?? 0, eventLoopDelayMs?.max ?? 0, ...stopsMs);
+  return [
+    {
+      name: "rkv's own lag",
+      text: pauseMs > 0 ? `${text}; longest pause ${formatLatencyMs(pauseMs)}` : text,
+    },
+    ...details([['Between operations', pacing && (pacing === 'sleep' ? 'sleeping' : 'busy polling')]]),
+  ];
 }
