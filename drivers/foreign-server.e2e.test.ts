@@ -166,6 +166,30 @@ describe('an error reply', () => {
   });
 });
 
+test('redis waits for a server that is loading, and its key scan survives a lost connection', async () => {
+  const troubles = { loading: 2, cuts: 2 };
+  const serve = (socket: Socket) =>
+    socket.on('data', (data) => {
+      if (data.includes('PING'))
+        socket.write(troubles.loading-- > 0 ? '-LOADING the dataset\r\n' : '+PONG\r\n');
+      else if (!data.includes('MATCH')) socket.write(data.includes('SCAN') ? '*0\r\n' : '-ERR no\r\n');
+      else if (troubles.cuts-- > 0) socket.destroy();
+      else socket.write('*2\r\n$1\r\n0\r\n*1\r\n$3\r\na:1\r\n');
+    });
+  await withServer(serve, async (endpoints) => {
+    const options = {
+      endpoints,
+      connections: 'shared',
+      timeoutMs: 1,
+      concurrentWorkers: 1,
+      settings: {},
+    } as const;
+    const store = await redisDriver.openMaintenance!(options);
+    expect(String(await store.findKeys!(Buffer.from('a:')))).toBe('a:1');
+    await store.close();
+  });
+});
+
 describe('a server that requires authentication', () => {
   test('is recognized by memcached', async () => {
     await withServer(
@@ -179,7 +203,9 @@ describe('a server that requires authentication', () => {
     await withServer(
       answering(() => `HTTP/1.1 400 Bad Request\r\nContent-Length: ${body.length}\r\n\r\n${body}`),
       (endpoints) =>
-        expect(openDriver(etcdDriver, endpoints)).rejects.toThrow(/requires authentication; pass --user/),
+        expect(openDriver(etcdDriver, endpoints, { transport: 'gateway' })).rejects.toThrow(
+          /requires authentication; pass --user/,
+        ),
     );
   });
 });

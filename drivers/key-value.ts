@@ -12,6 +12,7 @@ import type {
   WorkerOptions,
 } from '../bench/config/driver.js';
 import { RkvError } from '../platform/rkv-error.js';
+import { unmeasuredOptions } from './unmeasured.js';
 
 export type Endpoint = DriverOptions['endpoints'][number];
 export type Failed = Extract<Outcome, { kind: 'failed' }>;
@@ -39,7 +40,10 @@ export interface KeyValueStore {
 interface KeyValueDriver extends Omit<Driver, 'open' | 'openTicketed' | 'openMaintenance'> {
   readonly operations: readonly string[];
   /** Connects worker `workerId` (1 to N); rejects with a message for the user if that fails. */
-  connect(workerId: number, options: DriverOptions): KeyValueStore | Promise<KeyValueStore>;
+  connect(
+    workerId: number,
+    options: DriverOptions & Pick<WorkerOptions, 'resent'>,
+  ): KeyValueStore | Promise<KeyValueStore>;
 }
 
 /** Thrown by `connect` in a dry run instead of creating or changing something. The message describes the place. */
@@ -51,7 +55,7 @@ export function keyValueDriver({ connect, ...driver }: KeyValueDriver): Driver {
     ...driver,
     async openMaintenance(options) {
       try {
-        const store = await connect(1, options);
+        const store = await connect(1, unmeasuredOptions(options));
         return { ...store.maintenance, close: () => store.close() };
       } catch (error) {
         if (error instanceof NotOpenedInDryRun) return { place: error.message, close: () => {} };

@@ -20,6 +20,7 @@ import { dynamodbDriver } from './dynamodb/dynamodb.js';
 import { leveldbDriver } from './embedded/leveldb.js';
 import { lmdbDriver } from './embedded/lmdb.js';
 import { etcdDriver } from './etcd/etcd.js';
+import { etcdGatewayDriver } from './etcd/testing/gateway-driver.js';
 import { httpDriver } from './http/http.js';
 import { natsDriver } from './nats/nats.js';
 import { haproxyMissing, ledgerProblems, runLedger, startHaproxy } from './testing/ledger.js';
@@ -37,6 +38,13 @@ const stores: readonly Store[] = [
   { driver: httpDriver, missing: undefined, start: startCounter, count: countHttp, proxyMode: 'http' },
   {
     driver: etcdDriver,
+    missing: missingProgram('etcd', '--version'),
+    start: () => startEtcd(),
+    count: countEtcd,
+    proxyMode: 'tcp',
+  },
+  {
+    driver: etcdGatewayDriver,
     missing: missingProgram('etcd', '--version'),
     start: () => startEtcd(),
     count: countEtcd,
@@ -107,12 +115,12 @@ describe.each(stores)('$driver.name', ({ driver, missing, start, count, proxyMod
   });
 });
 
-test.skipIf(missingProgram('etcd', '--version'))(
-  'etcd: a write that exceeds the quota may have been applied',
-  async () => {
+test.skipIf(missingProgram('etcd', '--version')).each([etcdDriver, etcdGatewayDriver])(
+  '$name: a write that exceeds the quota may have been applied',
+  async (driver) => {
     const store = await startEtcd({ flags: ['--quota-backend-bytes', '100000'] });
     onTestFinished(() => store.stop());
-    const { run, close } = await openDriver(etcdDriver, [loopback(store.port)]);
+    const { run, close } = await openDriver(driver, [loopback(store.port)]);
     onTestFinished(close);
     expect(await run('put', 1, Buffer.alloc(200_000))).toMatchObject({
       message: expect.stringContaining('space exceeded'),

@@ -25,6 +25,7 @@ import { openKeyScan } from './redis/key-scan.js';
 import type { ServerAccess } from './redis/resp/ask-server.js';
 import type { RespConnection } from './redis/resp/connection.js';
 import { openRespSession, respOperations } from './redis/resp/session.js';
+import { unmeasuredOptions } from './unmeasured.js';
 import { placeOf } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 import { connectionsPerNode } from './wire/session.js';
@@ -40,7 +41,10 @@ export const rkvDriver: Driver = defineDriver({
   takesConnectionCount: true,
   ttlLimits: { stepMs: 1 },
   async openMaintenance(options) {
-    const scan = await openKeyScan({ openTicketed: rkvDriver.openTicketed!, options });
+    const scan = await openKeyScan({
+      openTicketed: rkvDriver.openTicketed!,
+      options: unmeasuredOptions(options),
+    });
     return {
       ...scan,
       async countKeys() {

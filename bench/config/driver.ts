@@ -186,6 +186,11 @@ export interface Driver {
   /** Default benchmark settings for this driver. The configuration and flags override them. */
   readonly defaults?: BenchConfigInput;
   /**
+   * Returns `driverOptions` with the defaults that depend on this installation filled in. The run uses the result
+   * on every agent, and records it.
+   */
+  resolveSettings?(settings: DriverOptions['settings']): DriverOptions['settings'];
+  /**
    * Opens the session of worker `workerId` (1 to N). If it throws, the run does not start and the message is
    * shown.
    */

@@ -42,7 +42,10 @@ const redis: SchemeRules = { port: 6379, path: 'database', parameters: redisPara
 const sentinel: SchemeRules = { port: 26_379, path: 'sentinel', parameters: sentinelParameters };
 const postgres: SchemeRules = { port: 5432, path: 'database', parameters: postgresParameters };
 const mysql: SchemeRules = { port: 3306, path: 'database', parameters: mysqlParameters };
-const etcd: SchemeRules = { port: 2379, parameters: { serializable: flag('serializable') } };
+const etcd: SchemeRules = {
+  port: 2379,
+  parameters: { serializable: flag('serializable'), transport: oneOf('transport', 'grpc', 'gateway') },
+};
 const nats: SchemeRules = {
   port: 4222,
   path: 'bucket',

@@ -59,7 +59,8 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
       if (agents === undefined) return undefined;
     }
     const host = agents ?? localHost;
-    const served = { ...plan, endpoints: store?.endpoints ?? plan.endpoints };
+    const driverOptions = found.driver.resolveSettings?.(plan.driverOptions) ?? plan.driverOptions;
+    const served = { ...plan, driverOptions, endpoints: store?.endpoints ?? plan.endpoints };
     const storeProbe = new StoreProbe({ plan: served, driver: found.reference, started: store });
     await storeProbe.measureFresh();
     const unmeasured = { plan: served, driver: found.reference, host, signal, note };

@@ -24,8 +24,11 @@ import {
   readSettings,
   reconnectPauseMs,
 } from '../key-value.js';
+import { unmeasuredOptions, withRetries } from '../unmeasured.js';
 import {
+  droppedMessage,
   foreignMessage,
+  isDropped,
   placeOf,
   silenceMessage,
   tlsMessage,
@@ -96,7 +99,9 @@ async function openTable(workerId: number, options: DriverOptions): Promise<Tabl
   process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
   const sdk = await importPackage<Sdk>('dynamodb', '@aws-sdk/client-dynamodb@3');
   const endpoints = options.endpoints.length === 0 ? [undefined] : options.endpoints;
-  const configs = await Promise.all(endpoints.map((endpoint) => configOf(endpoint, settings, options)));
+  const configs = await Promise.all(
+    endpoints.map((endpoint) => configOf(endpoint, settings, unmeasuredOptions(options))),
+  );
   const clients = configs.map((config) => new sdk.DynamoDBClient(config));
   const failover = new Failover(clients.length, (index) =>
     clients[index]!.send(new sdk.DescribeTableCommand({ TableName: table })).then(() => true, isServing),
@@ -114,15 +119,12 @@ async function openTable(workerId: number, options: DriverOptions): Promise<Tabl
     const key = await failover.open(workerId - 1, (index) => {
       const endpoint = endpoints[index];
       const place = endpoint === undefined ? region : placeOf(endpoint);
-      return prepareTable({
-        sdk,
-        client: clients[index]!,
-        place,
-        workerId,
-        table,
-        isDryRun: options.isDryRun,
-      }).catch((error) => {
-        throw openError(error, place, endpoint);
+      const prepare = () =>
+        prepareTable({ sdk, client: clients[index]!, place, workerId, table, isDryRun: options.isDryRun });
+      return withRetries(prepare, ({ name }) =>
+        /^(Throttling|LimitExceeded|InternalServer)/.test(name),
+      ).catch((error) => {
+        throw openError(error, { place, endpoint, isSecure: Boolean(settings.tls) });
       });
     });
     const place = `table ${table}${endpoints[0] === undefined ? ` in ${region}` : ''}`;
@@ -203,7 +205,10 @@ function isServing({ $metadata }: SdkError): boolean {
 }
 
 /** Returns an `UnreachableError` if another endpoint might work. */
-function openError(error: SdkError, place: string, endpoint: Endpoint | undefined): Error {
+function openError(
+  error: SdkError,
+  { place, endpoint, isSecure }: { place: string; endpoint: Endpoint | undefined; isSecure: boolean },
+): Error {
   if (error instanceof RkvError) return error;
   const { name, message, code, $metadata } = error;
   if (/credentials/i.test(`${name} ${message}`))
@@ -225,6 +230,10 @@ function openError(error: SdkError, place: string, endpoint: Endpoint | undefine
   if (endpoint === undefined) return new Error(`cannot reach DynamoDB in ${place} (${reason})`);
   if (/requestTimeout/.test(message))
     return new UnreachableError(silenceMessage(endpoint, 'sends no reply', 'DynamoDB'));
+  if (isDropped(`${code} ${reason}`))
+    return new UnreachableError(droppedMessage(endpoint, 'DynamoDB', isSecure));
+  if (code?.startsWith('HPE_'))
+    return new Error(foreignMessage(endpoint, 'DynamoDB', 'it does not speak HTTP'));
   const tlsProblem = tlsMessage(endpoint, reason, code);
   return tlsProblem === undefined
     ? new UnreachableError(unreachableMessage(endpoint, reason))
@@ -317,7 +326,7 @@ function operationsOn(
   const unusableKey = badKey(
     `the table's key must be ${attribute.type === 'S' ? 'valid UTF-8' : 'a number without padding'}; use another key generator, or a table with a binary key`,
   );
-  // The driver needs its own timeout, because the SDK's timeout ends when the response headers arrive and
+  // The driver needs its own timeout, because the SDK's timeout is the longer one of unmeasured requests, and
   // does not cover the body.
   let timeout = new AbortController();
   const attempt = async (

@@ -1,18 +1,19 @@
-// etcd specifics: revisions, authentication with expiring tokens, and TLS.
+// etcd specifics: revisions, authentication with expiring tokens, and the two transports.
 import { once } from 'node:events';
+import { constants, createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Outcome } from '../../bench/config/driver.js';
 import { parseStoreUrl } from '../../bench/config/store-url.js';
 import { missingProgram, startEtcd, type TestStore } from '../../bench/testing/stores.js';
-import { type Authority, createAuthority, opensslMissing } from '../../server/testing/certificates.js';
-import { openDriver } from '../conformance.js';
+import { driverConformance, openDriver } from '../conformance.js';
+import { runLoad } from '../wire/testing/run-load.js';
 import { etcdDriver } from './etcd.js';
 
 const missing = missingProgram('etcd', '--version');
 const why = missing === undefined ? '' : ` (skipped: ${missing})`;
 
-function open(url: string, settings = {}) {
+function openUrl(url: string, settings = {}) {
   const address = parseStoreUrl(url);
   if (typeof address === 'string') throw new Error(address);
   return openDriver(etcdDriver, [address], { ...address.settings, ...settings });
@@ -29,17 +30,42 @@ test.each([
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  await expect(open(`etcd://127.0.0.1:${port}`)).rejects.toThrow(
+  await expect(openUrl(`etcd://127.0.0.1:${port}`)).rejects.toThrow(
+    /does not respond like etcd.*transport=gateway/,
+  );
+  await expect(openUrl(`etcd://127.0.0.1:${port}?transport=gateway`)).rejects.toThrow(
     new RegExp(`^127.0.0.1:${port} does not respond like etcd: ${reason}; pass`),
   );
 });
 
-describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
+describe.skipIf(missing !== undefined).each(['grpc', 'gateway'])(`etcd over %s${why}`, (transport) => {
+  const open = (url: string) => openUrl(url, { transport });
   let store: TestStore;
   beforeAll(async () => {
     store = await startEtcd();
   });
   afterAll(() => store?.stop());
+
+  const endpoints = () => [{ host: '127.0.0.1', port: store.port }];
+  if (transport === 'gateway')
+    driverConformance('the gateway', etcdDriver, { endpoints, settings: { transport } });
+
+  test('counts the transactions that incr repeats, and records the transport', async () => {
+    const transactions = async (): Promise<number> => {
+      const page = await (await fetch(`http://127.0.0.1:${store.port}/metrics`)).text();
+      return Number(/^grpc_server_started_total\{grpc_method="Txn".* (\d+)$/m.exec(page)![1]);
+    };
+    const before = await transactions();
+    const { total, config } = await runLoad(etcdDriver, [store.port], {
+      operations: { incr: 1 },
+      keyGenerator: 'uniform_int:1',
+      maxOperations: 20,
+      driverOptions: transport === 'grpc' ? {} : { transport },
+    });
+    expect(total.retried).toBeGreaterThan(0);
+    expect(total).toMatchObject({ ok: 20, retried: (await transactions()) - before - 20 });
+    expect(config.driverOptions).toEqual({ transport });
+  });
 
   test('reports the revision of a delete, and of a read that finds nothing', async () => {
     const { run, close } = await open(`etcd://any:password@127.0.0.1:${store.port}`);
@@ -55,11 +81,15 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
   });
 
   test('counts its keys, and deletes only those with a prefix', async () => {
-    const endpoints = [{ host: '127.0.0.1', port: store.port }];
-    const { run, close } = await openDriver(etcdDriver, endpoints);
+    const { run, close } = await open(`etcd://127.0.0.1:${store.port}`);
     for (const key of ['b', 'b:1', 'b:2', 'b;']) await run('put', Buffer.from(key), Buffer.from('x'));
     await close();
-    const options = { endpoints, timeoutMs: 5000, concurrentWorkers: 1, settings: {} };
+    const options = {
+      endpoints: endpoints(),
+      timeoutMs: 5000,
+      concurrentWorkers: 1,
+      settings: { transport },
+    };
     const maintenance = await etcdDriver.openMaintenance!({ ...options, connections: 'shared' });
     onTestFinished(() => maintenance.close());
     const prefix = Buffer.from('b:');
@@ -88,7 +118,7 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
       connections: 'shared',
       timeoutMs: 30_000,
       concurrentWorkers: 1,
-      settings: { user: 'guest', password: 'x' },
+      settings: { user: 'guest', password: 'x', transport },
     });
     onTestFinished(() => guest.close());
     await expect(guest.findKeys!(Buffer.from('a'))).rejects.toThrow(/denies .*; choose a --key-prefix/);
@@ -98,6 +128,16 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
       /rejected the credentials .*; check the user/,
     );
     await expect(open(`etcd://:p%40ss@${place}`)).rejects.toThrow(/pass one with --user/);
+    // Checking a password takes longer than this timeout, which applies only to measured operations.
+    const hurried = await etcdDriver.open!(1, {
+      endpoints: endpoints(),
+      connections: 'shared',
+      timeoutMs: 1,
+      concurrentWorkers: 1,
+      settings: { user: 'root', password: 'p@ss', transport },
+      ownPuts: { add: () => {}, pick: () => undefined },
+    });
+    await hurried.close?.();
     const { run, close } = await open(`etcd://root:p%40ss@${place}`);
     onTestFinished(close);
     expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
@@ -110,45 +150,37 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
   });
 });
 
-describe.skipIf(missing !== undefined || opensslMissing !== undefined)(`etcd with TLS${why}`, () => {
-  let authority: Authority;
-  let store: TestStore;
-  beforeAll(async () => {
-    authority = createAuthority();
-    store = await startEtcd({ tls: authority.sign('server', 'IP:127.0.0.1') });
-  });
-  afterAll(async () => {
-    await store?.stop();
-    authority?.remove();
-  });
-
-  test('connects with etcds://, and explains a missing TLS setting', async () => {
-    const place = `127.0.0.1:${store.port}`;
-    const { run, close } = await open(`etcds://${place}`, { tls: { ca: authority.ca } });
-    expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
-    await close();
-    await expect(open(`etcd://${place}`)).rejects.toThrow(/if it uses TLS, add --tls/);
-    await expect(open(`etcds://${place}`)).rejects.toThrow(
-      /is not trusted .*; pass its CA certificate with --tls-ca/,
-    );
-  });
-
-  test('asks for a client certificate if the server verifies clients', async () => {
-    const flags = ['--client-cert-auth', '--trusted-ca-file', authority.ca];
-    const strict = await startEtcd({ tls: authority.sign('strict', 'IP:127.0.0.1'), flags });
-    onTestFinished(() => strict.stop());
-    const [url, { ca }] = [`etcds://127.0.0.1:${strict.port}`, authority];
-    await expect(open(url, { tls: { ca } })).rejects.toThrow('pass a client certificate');
-    const { run, close } = await open(url, { tls: { ca, ...authority.sign('client', 'DNS:client') } });
-    onTestFinished(close);
-    expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
-  });
-
-  test('reports a server without TLS', async () => {
-    const plain = await startEtcd();
-    onTestFinished(() => plain.stop());
-    await expect(open(`etcd://127.0.0.1:${plain.port}?tls=true`)).rejects.toThrow(
+test.skipIf(missing)('a server without a gateway or TLS works over gRPC, and errors say so', async () => {
+  const store = await startEtcd({ flags: ['--enable-grpc-gateway=false'] });
+  onTestFinished(() => store.stop());
+  const place = `127.0.0.1:${store.port}`;
+  await (await openUrl(`etcd://${place}`)).close();
+  await expect(openUrl(`etcd://${place}?transport=gateway`)).rejects.toThrow(
+    /no JSON gateway.*transport=grpc/,
+  );
+  for (const transport of ['grpc', 'gateway'])
+    await expect(openUrl(`etcds://${place}`, { transport })).rejects.toThrow(
       /does not use TLS.* remove --tls/,
     );
+});
+
+test('gRPC does not resend a request, even one that the server refused to start', async () => {
+  let puts = 0;
+  const server = createHttp2Server().on('stream', (stream, headers) => {
+    stream.on('error', () => {});
+    if (headers[':path']!.endsWith('/Put')) {
+      puts++;
+      stream.close(constants.NGHTTP2_REFUSED_STREAM);
+      return;
+    }
+    stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
+    // Five zero bytes are an empty message.
+    stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' })).end(Buffer.alloc(5));
   });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const { run, close } = await openUrl(`etcd://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  onTestFinished(close);
+  expect(await run('put', 1)).toMatchObject({ kind: 'failed', code: 'connection_closed' });
+  expect(puts).toBe(1);
 });

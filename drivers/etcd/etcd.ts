@@ -1,4 +1,4 @@
-// The etcd driver, for etcd 3.4 and later through its JSON gateway. `get`, `put` and `delete` are a range, put and
+// The etcd driver, for etcd 3.4 and later over gRPC or its JSON gateway. `get`, `put` and `delete` are a range, put and
 // deleterange of one key; `scan` is a range with a limit; `cas` and `incr` are transactions.
 // See docs/reference/drivers/etcd.md.
 import * as z from 'zod';
@@ -6,7 +6,6 @@ import type { Outcome } from '../../bench/config/driver.js';
 import { parseCounter } from '../../bench/verify/index.js';
 import { sharedStores } from '../embedded/shared-store.js';
 import {
-  type Endpoint,
   endOfPrefix,
   type Failed,
   foundKeysMax,
@@ -16,112 +15,122 @@ import {
   readSettings,
   scanLength,
 } from '../key-value.js';
-import {
-  clientCertificateHint,
-  foreignMessage,
-  placeOf,
-  silenceMessage,
-  tlsMessage,
-  unreachableMessage,
-} from '../wire/connect-errors.js';
-import { UnreachableError } from '../wire/connection.js';
+import { withRetries } from '../unmeasured.js';
+import { placeOf } from '../wire/connect-errors.js';
 import { type Login, loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
-import {
-  EtcdClient,
-  type EtcdCluster,
-  type EtcdReply,
-  etcdCluster,
-  probeKey,
-  rangePath,
-} from './etcd-client.js';
+import { EtcdClient, type EtcdCluster, etcdCluster, isServing, probeKey } from './etcd-client.js';
+import { gatewayTransports } from './gateway-transport.js';
+import { grpcTransports, isGrpcInstalled } from './grpc-transport.js';
+import { openError } from './open-error.js';
+import type { EtcdMethod, EtcdReply } from './transport.js';
 
-const settingsSchema = loginSettings.extend({ serializable: z.boolean().default(false) });
+const defaultTransport = (): 'grpc' | 'gateway' => (isGrpcInstalled() ? 'grpc' : 'gateway');
+const settingsSchema = loginSettings.extend({
+  serializable: z.boolean().default(false),
+  transport: z.enum(['grpc', 'gateway']).default(defaultTransport),
+});
 /** As a `range_end`, a zero byte means "through the last key". */
-const lastKey = Buffer.alloc(1).toString('base64');
-const txnPath = '/v3/kv/txn';
+const lastKey = Buffer.alloc(1);
+const noBytes = Buffer.alloc(0);
 /** An `incr` gives up after this many transactions that found the counter changed. */
 const incrAttemptsMax = 1000;
 const share = sharedStores<EtcdCluster>();
 
 export const etcdDriver = keyValueDriver({
   name: 'etcd',
-  description: 'range, put and deleterange on etcd, through its JSON gateway',
+  description: 'range, put and deleterange on etcd, over gRPC or its JSON gateway',
   operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
   atomicOperations: ['cas', 'incr'],
   defaultEndpoint: '127.0.0.1:2379',
   logsIn: true,
+  resolveSettings: (settings) => ({ transport: defaultTransport(), ...settings }),
   async connect(workerId, options) {
     const settings = readSettings('etcd', settingsSchema, options);
     const serializable = settings.serializable && options.authoritativeReads !== true;
-    const cluster = await share([serializable, ...options.endpoints.map(placeOf)].join(), options, async () =>
-      etcdCluster(
-        { options, login: await etcdLogin(settings), secure: await secureOptionsOf(settings.tls) },
-        serializable,
-      ),
-    );
+    const isGrpc = settings.transport === 'grpc';
+    const { endpoints, connections, timeoutMs } = options;
+    const place = [serializable, connections, timeoutMs, ...endpoints.map(placeOf)].join();
+    const cluster = await share(place, options, async () => {
+      const login = await etcdLogin(settings);
+      const access = { options, secure: await secureOptionsOf(settings.tls) };
+      const transports = isGrpc ? await grpcTransports(access) : gatewayTransports(access);
+      return etcdCluster({ ...access, login, transports }, serializable);
+    });
     const client = new EtcdClient(cluster, workerId - 1);
     const close = async (): Promise<void> => {
-      await client.disconnect();
+      await client.transport.close();
       await cluster.close();
     };
     try {
-      await cluster.failover.open(workerId - 1, (member) => checkMember(client, cluster, member));
+      await cluster.failover.open(workerId - 1, (member) => checkMember(client, cluster, { member, isGrpc }));
     } catch (error) {
       await close();
       throw error;
     }
     return {
-      operations: operationsOn(client, serializable),
+      operations: operationsOn(client, serializable, options.resent),
       maintenance: maintenanceOf(client, options.endpoints.map(placeOf).join(', ')),
-      cancel: () => void client.disconnect(),
+      cancel: () => client.transport.cancel(),
       close,
     };
   },
 });
 
-async function checkMember(client: EtcdClient, cluster: EtcdCluster, member: number): Promise<void> {
-  const reply = await client.sendUnmeasured(rangePath, { key: probeKey, serializable: true }, member);
+async function checkMember(
+  client: EtcdClient,
+  cluster: EtcdCluster,
+  { member, isGrpc }: { member: number; isGrpc: boolean },
+): Promise<void> {
+  const reply = await client.sendUnmeasured('Range', { key: probeKey, serializable: true }, member);
   if (!('kind' in reply)) return;
   // The user may lack permission for the probe key, but still have permission for the keys that the run uses.
   if (cluster.login !== undefined && /permission denied/.test(reply.message ?? '')) return;
-  throw openError(reply, cluster.options.endpoints[member]!, cluster.secure !== undefined);
+  throw openError(reply, {
+    endpoint: cluster.options.endpoints[member]!,
+    isSecure: cluster.secure !== undefined,
+    isGrpc,
+  });
 }
 
-function operationsOn(client: EtcdClient, serializable: boolean): KeyValueStore['operations'] {
+function operationsOn(
+  client: EtcdClient,
+  serializable: boolean,
+  resent?: () => void,
+): KeyValueStore['operations'] {
   const range = async (body: object): Promise<Outcome> => {
-    const reply = await client.send(rangePath, serializable ? { ...body, serializable } : body);
+    const reply = await client.send('Range', serializable ? { ...body, serializable } : body);
     if ('kind' in reply) return reply;
     const [first] = reply.kvs ?? [];
     if (first === undefined) return { kind: 'missing', ...deletionAt(reply) };
-    return { kind: 'ok', value: Buffer.from(first.value ?? '', 'base64') };
+    return { kind: 'ok', value: first.value ?? noBytes };
   };
   return {
-    get: (key) => range({ key: base64(key) }),
+    get: (key) => range({ key }),
     put: async (key, drawValue) => {
-      const reply = await client.send('/v3/kv/put', { key: base64(key), value: base64(drawValue()) });
+      const reply = await client.send('Put', { key, value: Buffer.from(drawValue()) });
       return 'kind' in reply ? reply : { kind: 'ok' };
     },
     delete: async (key) => {
-      const reply = await client.send('/v3/kv/deleterange', { key: base64(key) });
+      const reply = await client.send('DeleteRange', { key });
       if ('kind' in reply) return reply;
-      return { kind: 'ok', ...(reply.deleted === undefined ? { deletion: null } : deletionAt(reply)) };
+      return { kind: 'ok', ...(Number(reply.deleted ?? 0) === 0 ? { deletion: null } : deletionAt(reply)) };
     },
-    scan: (key, drawValue) => range({ key: base64(key), range_end: lastKey, limit: scanLength(drawValue()) }),
+    scan: (key, drawValue) => range({ key, range_end: lastKey, limit: scanLength(drawValue()) }),
     cas: async (key, drawValue, expected) => {
       const unchanged = expected
-        ? { target: 'VALUE', value: base64(expected) }
+        ? { target: 'VALUE', value: expected }
         : { target: 'CREATE', create_revision: 0 };
-      const reply = await client.send(txnPath, putIf(key, unchanged, drawValue()));
+      const reply = await client.send('Txn', putIf(key, unchanged, drawValue()));
       return 'kind' in reply ? reply : { kind: reply.succeeded === true ? 'ok' : 'mismatch' };
     },
-    incr: (key) => increment(client, key),
+    incr: (key) => increment(client, key, resent),
   };
 }
 
 function putIf(key: Buffer, comparison: object, value: Buffer): object {
   return {
-    compare: [{ key: base64(key), result: 'EQUAL', ...comparison }],
-    success: [{ request_put: { key: base64(key), value: base64(value) } }],
+    compare: [{ key, result: 'EQUAL', ...comparison }],
+    success: [{ request_put: { key, value: Buffer.from(value) } }],
   };
 }
 
@@ -129,16 +138,17 @@ function putIf(key: Buffer, comparison: object, value: Buffer): object {
  * etcd cannot add to a value, so its clients read it and write the sum if the key's revision is unchanged. A transaction that
  * finds a newer revision changes nothing and returns the newer value.
  */
-async function increment(client: EtcdClient, key: Buffer): Promise<Outcome> {
-  const range = { key: base64(key) };
-  let read = await client.send(rangePath, range);
+async function increment(client: EtcdClient, key: Buffer, resent?: () => void): Promise<Outcome> {
+  const range = { key };
+  let read = await client.send('Range', range);
   if ('kind' in read) return { ...read, definite: true };
   for (let attempt = 0; attempt < incrAttemptsMax; attempt++) {
+    if (attempt > 0) resent?.();
     const [found] = read.kvs ?? [];
-    const count = found === undefined ? 0 : parseCounter(Buffer.from(found.value ?? '', 'base64'));
+    const count = found === undefined ? 0 : parseCounter(found.value ?? noBytes);
     if (Number.isNaN(count)) return notACounter;
     const unchanged = { target: 'MOD', mod_revision: found?.mod_revision ?? 0 };
-    const reply: EtcdReply | Failed = await client.send(txnPath, {
+    const reply: EtcdReply | Failed = await client.send('Txn', {
       ...putIf(key, unchanged, Buffer.from(String(count + 1))),
       failure: [{ request_range: range }],
     });
@@ -151,30 +161,35 @@ async function increment(client: EtcdClient, key: Buffer): Promise<Outcome> {
 }
 
 function maintenanceOf(client: EtcdClient, place: string): KeyValueStore['maintenance'] {
-  const ask = async (path: string, body: object): Promise<EtcdReply> => {
-    const reply = await client.sendUnmeasured(path, body);
+  const askOnce = async (method: EtcdMethod, body: object): Promise<EtcdReply> => {
+    const reply = await client.sendUnmeasured(method, body);
     if (!('kind' in reply)) return reply;
     const { code, message = code } = reply;
     throw new Error(
       /permission denied/.test(message)
         ? `etcd on ${place} denies this user access to the key prefix; choose a --key-prefix that the user can read and write`
         : `a request to etcd on ${place} failed (${message})`,
+      { cause: reply },
     );
   };
+  // Counting and deleting are not retried here: the count is optional, and the clean-up has its own retries.
+  const mayPass = ({ cause }: Error): boolean =>
+    !isServing(cause as Failed) && !/timeout/i.test((cause as Failed).code);
   const rangeOf = (prefix: Buffer): object => {
     const end = endOfPrefix(prefix);
-    return { key: base64(prefix), range_end: end === undefined ? lastKey : base64(end) };
+    return { key: prefix, range_end: end === undefined ? lastKey : end };
   };
   return {
     countKeys: async () => {
       const all = { key: lastKey, range_end: lastKey, count_only: true };
-      return Number((await ask(rangePath, all)).count ?? 0);
+      return Number((await askOnce('Range', all)).count ?? 0);
     },
     findKeys: async (prefix) => {
-      const { kvs = [] } = await ask(rangePath, { ...rangeOf(prefix), limit: foundKeysMax, keys_only: true });
-      return kvs.map(({ key = '' }) => Buffer.from(key, 'base64'));
+      const body = { ...rangeOf(prefix), limit: foundKeysMax, keys_only: true };
+      const { kvs = [] } = await withRetries(() => askOnce('Range', body), mayPass);
+      return kvs.map(({ key = noBytes }) => key);
     },
-    deleteKeys: async (prefix) => Number((await ask('/v3/kv/deleterange', rangeOf(prefix))).deleted ?? 0),
+    deleteKeys: async (prefix) => Number((await askOnce('DeleteRange', rangeOf(prefix))).deleted ?? 0),
   };
 }
 
@@ -190,41 +205,10 @@ async function etcdLogin(settings: Parameters<typeof loginOf>[0]): Promise<Requi
   return { user: login.user, password: login.password };
 }
 
-/** Returns an `UnreachableError` if another member might work. */
-function openError({ code, message = code }: Failed, endpoint: Endpoint, isSecure: boolean): Error {
-  const place = placeOf(endpoint);
-  if (/user name is empty/.test(message))
-    return new Error(`etcd on ${place} requires authentication; pass --user and --password-file`);
-  if (/authentication failed/.test(message))
-    return new Error(`etcd on ${place} rejected the credentials (${message}); check the user and password`);
-  if (/^http_50[234]$/.test(code))
-    return new UnreachableError(
-      `etcd on ${place} is unavailable (${message}); check the health of the cluster`,
-    );
-  if (code.startsWith('http_') || /does not match the HTTP/.test(message))
-    return new Error(foreignMessage(endpoint, 'etcd', message));
-  if (code === 'UND_ERR_HEADERS_TIMEOUT')
-    return new UnreachableError(silenceMessage(endpoint, 'sends no reply', 'etcd'));
-  if (/other side closed|ECONNRESET|EPIPE|socket disconnected/i.test(`${code} ${message}`)) {
-    const advice = isSecure
-      ? `if it does not use TLS, remove --tls; if it verifies clients, ${clientCertificateHint}`
-      : 'if it uses TLS, add --tls';
-    return new UnreachableError(`${place} closed the connection without a reply (${message}); ${advice}`);
-  }
-  const tlsProblem = tlsMessage(endpoint, message, code);
-  return tlsProblem === undefined
-    ? new UnreachableError(unreachableMessage(endpoint, message))
-    : new Error(tlsProblem);
-}
-
 /**
  * Returns the store's revision at the time of the reply. The key's last delete happened at or before this
  * revision, which lets `--verify` identify the delete.
  */
 function deletionAt({ header }: EtcdReply): { deletion?: number } {
   return header?.revision === undefined ? {} : { deletion: Number(header.revision) };
-}
-
-function base64(bytes: Buffer): string {
-  return bytes.toString('base64');
 }

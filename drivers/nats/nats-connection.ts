@@ -29,21 +29,26 @@ export async function openNatsConnection({
   ...options
 }: NatsServers): Promise<NatsConnection> {
   const nats = await import('@nats-io/transport-node');
-  await Promise.any(options.servers.map((server) => untilGreeted(server, options.timeout))).catch(
-    ({ errors: [first] }: AggregateError) => {
-      throw first;
-    },
-  );
+  const greeting = await Promise.any(
+    options.servers.map((server) => untilGreeted(server, options.timeout)),
+  ).catch(({ errors: [first] }: AggregateError) => {
+    throw first;
+  });
+  const hasCertificate = Boolean(process.env.NATS_CERT) || secure?.cert !== undefined;
   const tls = tlsOptions(options.servers, secure);
   const servers = options.servers.map((server) => placeOf(routeTo(addressOf(server))));
   try {
     return await nats.connect({ ...options, servers, ...(await loginOptions({ user, pass }, nats)), ...tls });
   } catch (error) {
-    const { message } = error as Error;
-    // A timeout may mean that the server requires a client certificate. The server reports that only after
-    // the TLS handshake, when the client has stopped reading.
-    if (message !== 'timeout' || process.env.NATS_CERT || secure?.cert !== undefined) throw error;
-    throw new Error(`${message}; if the server requires a certificate, set NATS_CERT and NATS_KEY`);
+    // The server rejects a client certificate only after the TLS handshake, when the client has stopped reading.
+    const isCutOff = /timeout|closed|alert|ECONNRESET|EPIPE/i.test((error as Error).message);
+    if (!isCutOff || !/"tls_verify":\s*true/.test(greeting)) throw error;
+    throw new GreetingError(
+      'certificate',
+      hasCertificate
+        ? 'the server did not accept the client certificate; check that its CA signed it'
+        : 'the server requires a client certificate; set NATS_CERT and NATS_KEY',
+    );
   }
 }
 
@@ -54,37 +59,41 @@ function addressOf(server: string): Address {
   return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || portDefault };
 }
 
-/** The peer accepted the connection, but sent nothing, or sent something other than a NATS greeting. */
+/** The peer is unreachable, sent nothing, sent something other than a NATS greeting, or wants a client certificate. */
 export class GreetingError extends Error {
   override readonly name = 'GreetingError';
-  readonly kind: 'silent' | 'foreign';
+  readonly kind: 'unreachable' | 'silent' | 'foreign' | 'certificate';
 
-  constructor(kind: 'silent' | 'foreign', message: string) {
+  constructor(kind: GreetingError['kind'], message: string) {
     super(message);
     this.kind = kind;
   }
 }
 
 /**
- * Checks that a NATS server listens at `host`, which may include a port. Without this check, the client would leave a
+ * Checks that a NATS server listens at `host`, which may include a port, and returns its greeting. Without this check, the client would leave a
  * connection to a silent server open, and the process could not exit.
  */
-export function untilGreeted(host: string, timeoutMs: number): Promise<void> {
+export function untilGreeted(host: string, timeoutMs: number): Promise<string> {
   const route = routeTo(addressOf(host));
   return new Promise((resolve, reject) => {
     const socket = connect(route);
-    const end = (error?: Error): void => {
+    const end = (result: string | Error): void => {
       socket.destroy();
-      if (error === undefined) resolve();
-      else reject(error);
+      if (typeof result === 'string') resolve(result);
+      else reject(result);
     };
     socket.setTimeout(timeoutMs, () =>
-      end(new GreetingError('silent', `no greeting within ${timeoutMs / 1000} s; is it a NATS server?`)),
+      end(
+        socket.connecting
+          ? new GreetingError('unreachable', `no reply within ${timeoutMs / 1000} s`)
+          : new GreetingError('silent', `no greeting within ${timeoutMs / 1000} s; is it a NATS server?`),
+      ),
     );
     socket.once('data', (data) =>
       end(
         data.toString('latin1', 0, 5) === 'INFO '
-          ? undefined
+          ? data.toString('latin1')
           : new GreetingError('foreign', 'it is not a NATS server'),
       ),
     );
@@ -93,7 +102,8 @@ export function untilGreeted(host: string, timeoutMs: number): Promise<void> {
     );
     socket.once('error', ({ code, message }: NodeJS.ErrnoException) =>
       end(
-        new Error(
+        new GreetingError(
+          'unreachable',
           code === 'ECONNREFUSED'
             ? 'the connection was refused; start nats-server there, or check the address'
             : message,

@@ -125,6 +125,14 @@ describe.skipIf(missing !== undefined)(
       );
     });
 
+    test('a bucket that the server refuses to create is not reported as an unreachable server', async () => {
+      const single = await startNats();
+      onTestFinished(() => single.stop());
+      await expect(open(`nats://127.0.0.1:${single.port}/many?replicas=3`)).rejects.toThrow(
+        /^NATS on \S+ did not create the bucket many \(.*replicas.*\); /,
+      );
+    });
+
     test.skipIf(opensslMissing)('uses TLS and rejects an untrusted certificate', async () => {
       const authority = createAuthority();
       const { cert, key } = authority.sign('server', 'IP:127.0.0.1');

@@ -23,7 +23,15 @@ import {
   readSettings,
   reconnectPauseMs,
 } from '../key-value.js';
-import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from '../wire/connect-errors.js';
+import { unmeasuredOptions } from '../unmeasured.js';
+import {
+  clientCertificateHint,
+  foreignMessage,
+  placeOf,
+  silenceMessage,
+  tlsMessage,
+  unreachableMessage,
+} from '../wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
 import { GreetingError, openNatsConnection, untilGreeted } from './nats-connection.js';
 
@@ -60,7 +68,7 @@ export const natsDriver = keyValueDriver({
 async function openStore(workerId: number, options: DriverOptions): Promise<KeyValueStore> {
   const settings = readSettings('nats', settingsSchema, options);
   const { Kvm } = await importPackage<typeof import('@nats-io/kv')>('nats', '@nats-io/kv@3');
-  const endpoints = await liveEndpointFirst(workerId, options);
+  const endpoints = await liveEndpointFirst(workerId, unmeasuredOptions(options));
   const endpoint = endpoints[0]!;
   let connection: NatsConnection | undefined;
   try {
@@ -111,8 +119,9 @@ async function liveEndpointFirst(workerId: number, options: DriverOptions): Prom
 async function connect(
   endpoints: Endpoint[],
   settings: Settings,
-  { timeoutMs }: DriverOptions,
+  options: DriverOptions,
 ): Promise<NatsConnection> {
+  const { timeoutMs } = options;
   const hasPassword = settings.password !== undefined || settings.passwordFile !== undefined;
   // Errors from reading the password and TLS files already contain advice, so their messages are passed on
   // unchanged.
@@ -126,7 +135,7 @@ async function connect(
     name: 'rkv bench',
     servers: endpoints.map(placeOf),
     noRandomize: true,
-    timeout: timeoutMs,
+    timeout: unmeasuredOptions(options).timeoutMs,
     user: settings.user,
     pass: login?.password,
     secure,
@@ -168,14 +177,32 @@ function openError(endpoint: Endpoint, error: Error): Error {
     return new Error(
       `JetStream is not enabled on ${server}, and KV buckets need it; start nats-server with -js`,
     );
+  if (error instanceof GreetingError) return new Error(greetingMessage(endpoint, error));
+  // This error is about a file of credentials, and has its own advice.
+  if (/^the NATS_\w+ file/.test(message)) return error;
+  if (/permissions violation/i.test(message))
+    return new Error(
+      `NATS on ${server} denied a request (${message}); allow the user $JS.API.>, $KV.> and _INBOX.>`,
+    );
+  return new Error(
+    tlsMessage(endpoint, message) ??
+      `NATS on ${server} is running, but rkv cannot open the bucket (${message}); check the server's log`,
+  );
+}
+
+function greetingMessage(endpoint: Endpoint, { kind, message }: GreetingError): string {
   // Drop the advice after the semicolon, because the messages below add their own.
   const reason = message.split(';')[0]!;
-  if (!(error instanceof GreetingError)) return new Error(unreachableMessage(endpoint, reason));
-  return new Error(
-    error.kind === 'silent'
-      ? silenceMessage(endpoint, `sends ${reason}`, 'a NATS server')
-      : foreignMessage(endpoint, 'a NATS server'),
-  );
+  switch (kind) {
+    case 'unreachable':
+      return unreachableMessage(endpoint, reason);
+    case 'silent':
+      return silenceMessage(endpoint, `sends ${reason}`, 'a NATS server');
+    case 'foreign':
+      return foreignMessage(endpoint, 'a NATS server');
+    case 'certificate':
+      return `NATS on ${placeOf(endpoint)} rejected the client (${reason}); ${clientCertificateHint}`;
+  }
 }
 
 interface BucketOptions {
@@ -201,7 +228,13 @@ async function prepareBucket(
     );
   const create = async (): Promise<void> => {
     if (isDryRun) throw new NotOpenedInDryRun(`in a new bucket ${name}`);
-    await kvm.create(name, { history: 1, storage: storage ?? 'file', replicas: replicas ?? 1 });
+    await kvm
+      .create(name, { history: 1, storage: storage ?? 'file', replicas: replicas ?? 1 })
+      .catch((error: Error) => {
+        throw new RkvError(
+          `NATS on ${server} did not create the bucket ${name} (${error.message}); change the bucket's settings in the URL, or create it yourself with the limits that the account requires, as in "nats kv add ${name} --max-bucket-size 1GB"`,
+        );
+      });
     console.error(`Created the bucket ${name} on ${server}.`);
   };
   await createOnce(workerId, exists, create);

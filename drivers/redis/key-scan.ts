@@ -16,6 +16,7 @@ import {
   ticketMissing,
 } from '../../bench/config/driver.js';
 import { foundKeysMax } from '../key-value.js';
+import { withRetries } from '../unmeasured.js';
 import { askServer, NoAnswerError, type ServerAccess } from './resp/ask-server.js';
 import { ErrorReply } from './resp/reply-value.js';
 
@@ -28,6 +29,10 @@ const deletesAtOnce = 128;
  * times.
  */
 const passesMax = 10;
+
+/** The codes of failures that pass when a connection is reopened, a failover ends or the server is less busy. */
+const transient =
+  /^(connection_closed|not_connected|LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|UNAVAILABLE)$/;
 
 const rightsHint = '--clean-up needs permission to run SCAN and UNLINK';
 
@@ -63,11 +68,12 @@ export async function openKeyScan({
   sender.begin(session);
   return {
     ...(database === undefined ? {} : countedIn(database, sender)),
-    async findKeys(prefix) {
-      for await (const page of pagesOf(sender, prefix))
-        if (page.length > 0) return page.slice(0, foundKeysMax);
-      return [];
-    },
+    // A retry starts over, because a cursor means nothing to a server that has restarted or was replaced.
+    findKeys: (prefix) =>
+      withRetries(
+        () => firstKeys(sender, prefix),
+        ({ cause }) => transient.test(String(cause)),
+      ),
     async deleteKeys(prefix) {
       let deleted = 0;
       for (let pass = 0; pass < passesMax; pass++) {
@@ -120,6 +126,11 @@ export function together(servers: readonly StoreMaintenance[]): StoreMaintenance
   };
 }
 
+async function firstKeys(sender: CommandSender, prefix: Buffer): Promise<readonly Buffer[]> {
+  for await (const page of pagesOf(sender, prefix)) if (page.length > 0) return page.slice(0, foundKeysMax);
+  return [];
+}
+
 async function* pagesOf(sender: CommandSender, prefix: Buffer): AsyncGenerator<readonly Buffer[]> {
   const pattern = patternOf(prefix);
   let cursor: Buffer = Buffer.from('0');
@@ -151,8 +162,9 @@ class CommandSender implements TicketedContext {
   readonly values = this.slots[1];
   readonly keyIntegers = new Float64Array(deletesAtOnce).fill(-1);
   readonly #replies: Buffer[][] = [];
-  readonly #endOf: ((failure: string | undefined) => void)[] = [];
-  readonly #failures: string[] = [];
+  readonly #endOf: ((failure: Error | undefined) => void)[] = [];
+  /** The `cause` of each error is its code. */
+  readonly #failures: Error[] = [];
   #missing = 0;
   #session: TicketedSession | undefined;
 
@@ -196,12 +208,19 @@ class CommandSender implements TicketedContext {
       this.slots[index]!.end[ticket] = bytes?.length ?? 0;
     }
     this.#replies[ticket] = [];
-    const late = setTimeout(() => this.#session!.expire(ticket), this.options.timeoutMs);
+    const { timeoutMs } = this.options;
+    let timedOut: Error | undefined;
+    const late = setTimeout(() => {
+      timedOut = new Error(
+        `the server sent no reply within ${timeoutMs / 1000} s; check its health, or raise --timeout`,
+      );
+      this.#session!.expire(ticket);
+    }, timeoutMs);
     return new Promise((resolve, reject) => {
       this.#endOf[ticket] = (failure) => {
         clearTimeout(late);
         if (failure === undefined) resolve(this.#replies[ticket]!);
-        else reject(new Error(failure.startsWith('NOPERM') ? `${failure}; ${rightsHint}` : failure));
+        else reject(timedOut ?? failure);
       };
       this.#session!.submit(ticket, command);
     });
@@ -211,8 +230,9 @@ class CommandSender implements TicketedContext {
     this.#replies[ticket]!.push(Buffer.from(source.subarray(start, end)));
   };
 
-  failure(_code: string, _definite: boolean, example: string): number {
-    return ticketFailed + this.#failures.push(example) - 1;
+  failure(code: string, _definite: boolean, example: string): number {
+    const message = code === 'NOPERM' ? `${example}; ${rightsHint}` : example;
+    return ticketFailed + this.#failures.push(new Error(message, { cause: code })) - 1;
   }
 
   complete(ticket: number, result: number): void {

@@ -10,6 +10,7 @@ import {
   type StoreMaintenance,
 } from '../../bench/config/driver.js';
 import { readSettings } from '../key-value.js';
+import { unmeasuredOptions } from '../unmeasured.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
 import { connectionCount } from '../wire/session.js';
@@ -75,7 +76,8 @@ export const redisDriver = defineDriver({
       route: (ticket) => ticket % count,
     });
   },
-  async openMaintenance(options) {
+  async openMaintenance(given) {
+    const options = unmeasuredOptions(given);
     const { database = 0, sentinel, readFrom, ...access } = await settingsOf(options);
     const { masters, isStandalone } = await findMasters(options, database);
     // Without SCAN, as behind twemproxy, --clean-up deletes the keys one by one.

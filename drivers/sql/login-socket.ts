@@ -15,11 +15,16 @@ export function endpointFromEnvironment(
 
 const readBufferBytes = 64 * 1024;
 
-/** Connects through the fault proxy, if the run has one. The clients pass a port and a host, or a path. */
+/**
+ * Connects to `host`, through the fault proxy if the run has one. The clients pass a path, or a port and the
+ * server's name for TLS.
+ */
 class RoutedSocket extends Socket {
-  override connect(portOrPath: unknown, host?: unknown): this {
+  host = '';
+
+  override connect(portOrPath: unknown): this {
     if (typeof portOrPath !== 'number') return super.connect(String(portOrPath));
-    const route = routeTo({ host: String(host), port: portOrPath });
+    const route = routeTo({ host: this.host, port: portOrPath });
     return super.connect(route.port, route.host);
   }
 }
@@ -31,7 +36,7 @@ export class LoginSocket {
   wasConnected = false;
   #isTakenOver = false;
 
-  constructor() {
+  constructor(host: string) {
     const callback = (byteCount: number, buffer: Uint8Array): boolean => {
       const bytes = (buffer as Buffer).subarray(0, byteCount);
       // The library gets a copy, because it may hold on to a partial message.
@@ -40,7 +45,7 @@ export class LoginSocket {
     };
     // The Node.js types declare `onread` only for `net.connect`.
     const options = { onread: { buffer: Buffer.allocUnsafeSlow(readBufferBytes), callback } };
-    this.socket = new RoutedSocket(options as object);
+    this.socket = Object.assign(new RoutedSocket(options as object), { host });
     this.socket.once('connect', () => {
       this.wasConnected = true;
     });

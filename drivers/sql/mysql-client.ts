@@ -3,7 +3,15 @@ import type { Socket } from 'node:net';
 import * as z from 'zod';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { importPackage } from '../key-value.js';
-import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from '../wire/connect-errors.js';
+import {
+  clientCertificateHint,
+  foreignMessage,
+  isDropped,
+  loginFailedMessage,
+  placeOf,
+  silenceMessage,
+  unreachableMessage,
+} from '../wire/connect-errors.js';
 import { loginOf, secureOptionsOf } from '../wire/login.js';
 import { announce } from './announce.js';
 import {
@@ -149,7 +157,7 @@ async function loginFunction(settings: Settings): Promise<LogIn> {
   const unverified = tls === undefined && preferTls === true ? { rejectUnauthorized: false } : undefined;
   const { default: mysql } = await importPackage<MysqlPackage>('mysql', 'mysql2@3');
   const attempt = async (endpoint: SqlEndpoint, connectTimeout: number, ssl?: object): Promise<Login> => {
-    const socket = new LoginSocket();
+    const socket = new LoginSocket(endpoint.host);
     const client = mysql.createConnection({
       // `host` is used only as the server name for TLS. `stream` makes the connection.
       host: secure?.serverName ?? endpoint.host,
@@ -160,7 +168,7 @@ async function loginFunction(settings: Settings): Promise<LogIn> {
       database,
       connectTimeout,
       flags,
-      stream: () => openSocket(socket.socket, endpoint),
+      stream: () => openSocket(socket.socket, endpoint, secure?.serverName),
       ...(ssl && { ssl: { ...ssl, minVersion: 'TLSv1.2' } }),
     });
     // Set this after construction, because older versions of mysql2 would warn about an unknown option. Those
@@ -201,11 +209,10 @@ function query(client: MysqlClient, text: string, values: readonly unknown[]): P
   });
 }
 
-function openSocket(socket: Socket, { host, port }: SqlEndpoint): Socket {
+function openSocket(socket: Socket, { host, port }: SqlEndpoint, serverName = host): Socket {
   if (host.startsWith('/')) return socket.connect(host);
-  // When the host is an IP address, Node.js checks the certificate against this name.
-  Object.assign(socket, { _host: host });
-  return socket.setNoDelay(true).connect(port, host);
+  // When the server name is an IP address, Node.js checks the certificate against this name.
+  return Object.assign(socket.setNoDelay(true).connect(port, host), { _host: serverName });
 }
 
 /** Whether the error came from the server. Socket errors have a negative `errno`. */
@@ -217,7 +224,7 @@ const loginHint = 'check --user, --password-file or MYSQL_PWD, and the database'
 const hintsByErrno: Readonly<Record<number, string>> = {
   1040: 'raise its max_connections, or use fewer --workers, since each has its own connection',
   // An account with REQUIRE SSL gets the same error as a wrong password.
-  1045: `${loginHint}; if the account requires TLS, add --tls`,
+  1045: `${loginHint}; if the account requires TLS, add --tls, and for REQUIRE X509 ${clientCertificateHint}`,
   // The server has require_secure_transport on.
   3159: 'add --tls',
 };
@@ -234,6 +241,12 @@ function connectError(endpoint: SqlEndpoint, error: QueryError, wasConnected: bo
   if (code === 'PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED')
     return new Error(
       `${server} requires an encrypted password; use --tls, or on a trusted network add ?allowPublicKeyRetrieval=true to the URL`,
+    );
+  if (wasConnected && isDropped(`${code} ${message}`))
+    return new Error(silenceMessage(endpoint, 'closes it without a reply', 'MySQL'));
+  if (wasConnected && !isServerError(error))
+    return new Error(
+      loginFailedMessage(endpoint, message, "check that mysql2 supports the account's authentication plugin"),
     );
   if (!isServerError(error)) return new Error(unreachableMessage(endpoint, message || 'no reply'));
   return new Error(`${server} rejected the connection (${message}); ${hintsByErrno[errno] ?? loginHint}`);

@@ -313,7 +313,7 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
       /is not trusted .*--tls-ca/,
     );
     expect(await run('requireTls')).toBe('ok');
-    await expect(openDriver(mysqlDriver, endpoints(), login)).rejects.toThrow(/add --tls$/);
+    await expect(openDriver(mysqlDriver, endpoints(), login)).rejects.toThrow(/add --tls/);
     const elsewhere = { ...login, tls: { ca: authority!.ca, serverName: 'other.example' } };
     await expect(openDriver(mysqlDriver, endpoints(), elsewhere)).rejects.toThrow(/other\.example/);
   });

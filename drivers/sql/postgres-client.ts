@@ -7,11 +7,13 @@ import { importPackage } from '../key-value.js';
 import {
   clientCertificateHint,
   foreignMessage,
+  isDropped,
+  loginFailedMessage,
   placeOf,
   silenceMessage,
   unreachableMessage,
 } from '../wire/connect-errors.js';
-import { loginOf, secureOptionsOf } from '../wire/login.js';
+import { loginOf, secureOptionsOf, serverNameOf } from '../wire/login.js';
 import { announce } from './announce.js';
 import {
   type Connect,
@@ -44,6 +46,7 @@ type Target = NonNullable<Settings['targetSessionAttrs']>;
 
 /** The part of `pg` that is used here. The package has no types of its own. */
 interface PgClient {
+  host: string;
   readonly connection: {
     readonly stream: Socket;
     on(event: 'authenticationSASL', listener: (message: { mechanisms: string[] }) => void): void;
@@ -206,16 +209,12 @@ async function loginFunction(
   const hasPassword = settings.password !== undefined || settings.passwordFile !== undefined;
   const password = hasPassword ? (await loginOf(settings, { password: 'PGPASSWORD' }))?.password : undefined;
   const secure = await secureOptionsOf(tlsOf(settings));
-  const verified = secure && {
-    ca: secure.ca,
-    cert: secure.cert,
-    key: secure.key,
-    servername: secure.serverName,
-  };
+  const verified = ({ host }: SqlEndpoint): object | undefined =>
+    secure && { ca: secure.ca, cert: secure.cert, key: secure.key, ...serverNameOf(host, secure) };
   const prefersTls = settings.tls === undefined && (settings.preferTls ?? PGSSLMODE === 'prefer');
   const { default: pg } = await importPackage<PgPackage>('postgres', 'pg@8');
   const attempt = async (endpoint: SqlEndpoint, ssl: object | false | undefined): Promise<Login> => {
-    const socket = new LoginSocket();
+    const socket = new LoginSocket(endpoint.host);
     const client = new pg.Client({
       ...socketDirectoryOf(endpoint),
       user,
@@ -228,6 +227,8 @@ async function loginFunction(
       connectionTimeoutMillis: connectTimeoutMs,
       stream: () => socket.socket,
     });
+    // `pg` sends its host as the name for TLS. ~/.pgpass is still searched for the endpoint.
+    if (secure?.serverName !== undefined && !endpoint.host.startsWith('/')) client.host = secure.serverName;
     // Without a listener, a lost connection would crash the process.
     client.on('error', () => {});
     let isBound = false;
@@ -250,7 +251,7 @@ async function loginFunction(
   };
   // If `ssl` is undefined, `pg` consults PGSSLMODE.
   const unverified = prefersTls ? { rejectUnauthorized: false } : undefined;
-  return (endpoint) => attempt(endpoint, settings.tls === false ? false : (verified ?? unverified));
+  return (endpoint) => attempt(endpoint, settings.tls === false ? false : (verified(endpoint) ?? unverified));
 }
 
 /** `pg` wants a socket's directory and port separately, but a path may hold both: `/tmp:5433` or `/tmp/.s.PGSQL.5433`. */
@@ -289,5 +290,15 @@ function connectError(endpoint: SqlEndpoint, error: unknown, wasConnected: boole
   // PostgreSQL sends an error before it closes a connection, so this is a different kind of server.
   if (wasConnected && /^(Received unexpected|Connection terminated)/.test(message))
     return new UnusableHostError(foreignMessage(endpoint, 'PostgreSQL'));
+  if (wasConnected && isDropped(`${code} ${message}`))
+    return new UnusableHostError(silenceMessage(endpoint, 'closes it without a reply', 'PostgreSQL'));
+  if (wasConnected && /password must be/.test(message))
+    return new Error(
+      `PostgreSQL on ${placeOf(endpoint)} requires a password; pass --password-file, or set PGPASSWORD`,
+    );
+  if (wasConnected)
+    return new UnusableHostError(
+      loginFailedMessage(endpoint, message, "check the method in the server's pg_hba.conf"),
+    );
   return new UnusableHostError(unreachableMessage(endpoint, message || 'no reply'));
 }

@@ -274,6 +274,9 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
     await expect(open({ secure }, { ...login, password: 'x' })).rejects.toThrow(
       /rejected the connection \(password authentication failed for user "app"\)/,
     );
+    await expect(open({ secure }, { user: 'app' })).rejects.toThrow(
+      'requires a password; pass --password-file',
+    );
     await expect(open({ secure }, { ...login, user: 'strict' })).rejects.toThrow(
       'add --tls if it requires TLS',
     );

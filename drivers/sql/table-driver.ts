@@ -4,7 +4,8 @@
 import { type Driver, type DriverOptions, defineDriver } from '../../bench/config/driver.js';
 import type { SqlDialect } from '../../bench/workload/custom-commands/sql-text.js';
 import { scanLength } from '../key-value.js';
-import type { SqlEndpoint } from './client.js';
+import { unmeasuredOptions } from '../unmeasured.js';
+import type { Connect, SqlEndpoint } from './client.js';
 import { connectToPrimary } from './connect-to-primary.js';
 import { scanLengths } from './scan-lengths.js';
 import { openSqlSession } from './session.js';
@@ -40,7 +41,7 @@ export function tableDriver({ store: open, dialect, ...driver }: TableDriver): D
     logsIn: true,
     takesCommands: dialect,
     async openMaintenance(options) {
-      const { connect, queries } = await open(options);
+      const { connect, queries } = await open(unmeasuredOptions(options));
       return tableMaintenance(connect, queries, options);
     },
     async openTicketed(context) {
@@ -48,7 +49,10 @@ export function tableDriver({ store: open, dialect, ...driver }: TableDriver): D
       const store = await open(context.options);
       const { protocol, queries, isReplica, otherHosts = [] } = store;
       const search = { others: [...endpoints, ...otherHosts], isReplica, timeoutMs };
-      const connect = authoritativeReads === true ? connectToPrimary(store.connect, search) : store.connect;
+      // The first logins are not measured. Later ones have the run's timeout, so that a frozen host is left in time.
+      let current = await open(unmeasuredOptions(context.options));
+      const logIn: Connect = (endpoint) => current.connect(endpoint);
+      const connect = authoritativeReads === true ? connectToPrimary(logIn, search) : logIn;
       const lengths = scanLengths(context, scanLength);
       const slots = [...(context.slots ?? [context.keys, context.values]), lengths.slots];
       const own = store.statements(slots.length - 1);
@@ -69,7 +73,16 @@ export function tableDriver({ store: open, dialect, ...driver }: TableDriver): D
       );
       if (needsTable) await ensureTable(connect, queries, context.options);
       const fillSlots = lengths.fill;
-      return openSqlSession({ driver: driver.name, context, statements, connect, protocol, fillSlots });
+      const session = await openSqlSession({
+        driver: driver.name,
+        context,
+        statements,
+        connect,
+        protocol,
+        fillSlots,
+      });
+      current = store;
+      return session;
     },
   });
 }

@@ -20,8 +20,33 @@ export function unreachableMessage(endpoint: Endpoint, reason: string): string {
   return (
     tlsMessage(endpoint, reason) ??
     machineLimitMessage(place, reason) ??
-    `cannot connect to ${place} (${reason}); start the store, or pass its address with --endpoint HOST:PORT`
+    `cannot connect to ${place} (${reason}); ${unreachableAdvice(reason)}, or pass its address with --endpoint HOST:PORT`
   );
+}
+
+function unreachableAdvice(reason: string): string {
+  if (/ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(reason)) return "check the store's host name";
+  if (/E(HOST|NET)UNREACH|ETIMEDOUT|time(d )?out|no reply within/i.test(reason))
+    return 'check the network and firewalls on the way to the store';
+  return /EACCES/.test(reason) ? "check the permissions of the store's socket" : 'start the store';
+}
+
+/** Whether a client library's error means that the server accepted the connection and then closed it. */
+export function isDropped(reason: string): boolean {
+  return /ECONNRESET|EPIPE|other side closed|socket (disconnected|hang up)/i.test(reason);
+}
+
+/** Describes a server that closes the connection without a reply, which is usually about TLS. */
+export function droppedMessage(endpoint: Endpoint, server: string, isSecure: boolean): string {
+  const hints = isSecure
+    ? ['if it does not use TLS, remove --tls', `if it requires mutual TLS, ${clientCertificateHint}`]
+    : ['if it requires TLS, add --tls'];
+  return silenceMessage(endpoint, 'closes it without a reply', server, hints);
+}
+
+/** Describes a login that a client library gave up after the server had answered. */
+export function loginFailedMessage(endpoint: Endpoint, reason: string, advice: string): string {
+  return tlsMessage(endpoint, reason) ?? `the login on ${placeOf(endpoint)} failed (${reason}); ${advice}`;
 }
 
 export const clientCertificateHint =

@@ -4,6 +4,7 @@ import type { DriverOptions } from '../../bench/config/driver.js';
 import { withMachineLimit } from '../../platform/machine-limits.js';
 import { isConnectError } from '../definite-failures.js';
 import type { Failed } from '../key-value.js';
+import { unmeasuredOptions } from '../unmeasured.js';
 import { placeOf } from './connect-errors.js';
 import { type SecureOptions, serverNameOf } from './login.js';
 import { routeTo } from './routes.js';
@@ -12,6 +13,7 @@ interface HttpPost {
   path: string;
   headers: Record<string, string>;
   body: string;
+  timeoutMs: number;
 }
 
 export interface HttpResponse {
@@ -32,9 +34,14 @@ export class HttpClient {
   }
 
   /** Resolves with the response, whatever its status, or with a failure if there was no response. */
-  async post(endpoint: number, { path, headers, body }: HttpPost): Promise<HttpResponse | Failed> {
+  async post(endpoint: number, { timeoutMs, ...request }: HttpPost): Promise<HttpResponse | Failed> {
     try {
-      const response = await this.#client(endpoint).request({ method: 'POST', path, headers, body });
+      const response = await this.#client(endpoint).request({
+        method: 'POST',
+        ...request,
+        headersTimeout: timeoutMs,
+        bodyTimeout: timeoutMs,
+      });
       return { status: response.statusCode, body: Buffer.from(await response.body.arrayBuffer()) };
     } catch (error) {
       const { code = 'http', message } = error as NodeJS.ErrnoException;
@@ -57,7 +64,7 @@ export class HttpClient {
   #client(endpoint: number): Client {
     const known = this.#clients.get(endpoint);
     if (known !== undefined) return known;
-    const { endpoints, timeoutMs } = this.#options;
+    const { endpoints, timeoutMs } = unmeasuredOptions(this.#options);
     const address = endpoints[endpoint]!;
     const secure = this.#secure;
     const tls = secure && {
@@ -70,8 +77,6 @@ export class HttpClient {
     const { host: hostname, port } = routeTo(address);
     const client = new Client(`${secure === undefined ? 'http' : 'https'}://${placeOf(address)}`, {
       connect: (options, callback) => connect({ ...options, hostname, port: `${port}` }, callback),
-      headersTimeout: timeoutMs,
-      bodyTimeout: timeoutMs,
     });
     this.#clients.set(endpoint, client);
     return client;

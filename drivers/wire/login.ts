@@ -136,8 +136,10 @@ function decoded<T>(file: string, decode: () => T): T {
 export function serverNameOf(
   host: string,
   { serverName = host }: SecureOptions,
-): { servername?: string; checkServerIdentity?: typeof checkServerIdentity } {
-  if (isIP(serverName) === 0) return { servername: serverName };
-  // The check is explicit even for `host` itself, because the socket may be connected to a fault proxy.
-  return { checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate) };
+): { servername?: string; checkServerIdentity: typeof checkServerIdentity } {
+  return {
+    ...(isIP(serverName) === 0 && { servername: serverName }),
+    // The check is explicit, because the socket may lead to a fault proxy, and libraries replace `servername`.
+    checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate),
+  };
 }

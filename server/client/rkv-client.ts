@@ -3,7 +3,7 @@
  * faster client.
  */
 import { connect, isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { checkServerIdentity, connect as connectTls, type PeerCertificate } from 'node:tls';
 import { tlsFailureText, withoutTlsText } from '../../platform/tls-failure.js';
 import type { Consistency } from '../coordinator/index.js';
 import { ServerError } from '../server-error.js';
@@ -349,7 +349,9 @@ function silentCloseText(tls: ClientTls | undefined): string {
 function openSocket({ host, port, tls }: { host: string; port: number; tls: ClientTls | undefined }): Socket {
   if (tls === undefined) return connect({ host, port, noDelay: true });
   const { ca, cert, key, serverName = host } = tls;
-  const name = isIP(serverName) === 0 ? { servername: serverName } : {};
+  // An IP address must not be sent as the server name, but the certificate is still checked against it.
+  const check = (_: string, certificate: PeerCertificate) => checkServerIdentity(serverName, certificate);
+  const name = isIP(serverName) === 0 ? { servername: serverName } : { checkServerIdentity: check };
   const socket = connectTls({ host, port, ca, cert, key, minVersion: 'TLSv1.2', ...name });
   socket.setNoDelay(true);
   return socket;
@@ -376,7 +378,9 @@ function untrusted(place: string, error: NodeJS.ErrnoException): ServerError {
     ? ': pass its CA certificate with --tls-ca FILE'
     : code.startsWith('ERR_SSL') || code === 'EPROTO'
       ? ': it may not use TLS, or it may require a client certificate (--tls-cert and --tls-key)'
-      : '';
+      : code === 'ERR_TLS_CERT_ALTNAME_INVALID'
+        ? ': pass a name from its certificate with --tls-server-name'
+        : '';
   return new ServerError('untrusted', `The server on ${place} is not trusted (${why})${hint}.`, {
     definite: true,
     cause: error,

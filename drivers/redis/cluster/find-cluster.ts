@@ -1,6 +1,8 @@
 // Detects whether a RESP server is a Redis Cluster node. Standalone servers and proxies answer CLUSTER SLOTS
 // with an error or an unexpected reply, stay silent, or close the connection.
 
+import { withRetries } from '../../unmeasured.js';
+import { RefusedError } from '../../wire/close-cause.js';
 import { placeOf } from '../../wire/connect-errors.js';
 import { UnreachableError } from '../../wire/connection.js';
 import type { GroupAccess } from '../resp/address-map.js';
@@ -29,7 +31,7 @@ export async function findCluster(
 ): Promise<FoundCluster | undefined> {
   if (endpoints.length === 0) throw new Error('no endpoint was given');
   const answer = await askInTurn(endpoints, (from, signal) =>
-    askNode(from, access, signal).catch((error: Error) => {
+    withRetries(() => askNode(from, access, signal), isNotReady).catch((error: Error) => {
       // Only an unreachable endpoint is a reason to ask the next one.
       if (error instanceof UnreachableError) throw error;
       return error instanceof NoAnswerError ? undefined : error;
@@ -37,6 +39,11 @@ export async function findCluster(
   ).catch(({ errors }: AggregateError) => errors[0] as Error);
   if (answer instanceof Error) throw answer;
   return answer;
+}
+
+/** A server sends these errors while it loads its data or runs a long script. */
+function isNotReady(error: Error): boolean {
+  return error instanceof RefusedError && /^(LOADING|BUSY) /.test(error.reply);
 }
 
 async function askNode(

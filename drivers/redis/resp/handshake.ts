@@ -34,6 +34,7 @@ export function loginHint(error: string): string {
     return '; this cluster has only database 0, so remove the database number';
   if (/max number of clients/.test(error))
     return '; raise its maxclients, or use fewer --workers or --connections';
+  if (/^(LOADING|MASTERDOWN) /.test(error)) return '; try again when it is ready';
   if (error.startsWith('NOPERM')) return '; grant the user that command with ACL SETUSER';
   if (!/^(NOAUTH|WRONGPASS)/.test(error)) return '';
   return ' Set RKV_PASSWORD (driver redis: REDISCLI_AUTH) or --password-file, and --user unless it is the default user.';

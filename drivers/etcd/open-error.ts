@@ -1,0 +1,74 @@
+// Explains why the first request to an etcd member failed.
+import type { Endpoint, Failed } from '../key-value.js';
+import {
+  droppedMessage,
+  foreignMessage,
+  isDropped,
+  placeOf,
+  silenceMessage,
+  tlsMessage,
+  unreachableMessage,
+} from '../wire/connect-errors.js';
+import { UnreachableError } from '../wire/connection.js';
+import { grpcPackages, isGrpcInstalled } from './grpc-transport.js';
+
+interface Attempt {
+  readonly endpoint: Endpoint;
+  readonly isSecure: boolean;
+  readonly isGrpc: boolean;
+}
+
+const gatewayHint = "if a proxy passes on only etcd's JSON gateway, add ?transport=gateway to the URL";
+
+function grpcHint(): string {
+  return isGrpcInstalled()
+    ? 'use gRPC by adding ?transport=grpc to the URL'
+    : `run npm install -D ${grpcPackages.join(' ')} so that rkv can use gRPC`;
+}
+
+/** Returns an `UnreachableError` if another member might work. */
+export function openError({ code, message = code }: Failed, attempt: Attempt): Error {
+  const { endpoint, isSecure, isGrpc } = attempt;
+  if (code.startsWith('http_')) return refusalError(code, message, attempt);
+  if (code === 'timeout' || code === 'UND_ERR_HEADERS_TIMEOUT')
+    return new UnreachableError(silenceMessage(endpoint, 'sends no reply', 'etcd'));
+  if (/does not match the HTTP/.test(message)) return new Error(foreignMessage(endpoint, 'etcd', message));
+  if (/^Protocol error|no application protocol/.test(message))
+    return new Error(
+      `${placeOf(endpoint)} does not respond like etcd: it does not speak gRPC; ${isSecure ? '' : 'if it requires TLS, add --tls; '}${gatewayHint}; otherwise check the address`,
+    );
+  // gRPC says only "Failed to connect" if the server closes the connection before the HTTP/2 handshake.
+  if (
+    isDropped(`${code} ${message}`) ||
+    (isGrpc && /^(Failed to connect|Connection (closed|dropped))/.test(message))
+  )
+    return new UnreachableError(droppedMessage(endpoint, 'etcd', isSecure));
+  const tlsProblem = tlsMessage(endpoint, message, code);
+  return tlsProblem === undefined
+    ? new UnreachableError(unreachableMessage(endpoint, message))
+    : new Error(tlsProblem);
+}
+
+/** Explains an error that the server sent. */
+function refusalError(code: string, message: string, { endpoint, isGrpc }: Attempt): Error {
+  const place = placeOf(endpoint);
+  if (/user name is empty/.test(message))
+    return new Error(`etcd on ${place} requires authentication; pass --user and --password-file`);
+  if (/authentication failed/.test(message))
+    return new Error(`etcd on ${place} rejected the credentials (${message}); check the user and password`);
+  if (/CommonName of client/.test(message))
+    return new Error(
+      `the JSON gateway of etcd on ${place} rejects client certificates that have a common name; ${grpcHint()}, or use a certificate without one`,
+    );
+  if (/^http_50[234]$/.test(code))
+    return new UnreachableError(
+      `etcd on ${place} is unavailable (${message}); check the health of the cluster`,
+    );
+  if (/etcdserver: /.test(message)) return new Error(`etcd on ${place} rejected a read (${message})`);
+  if (isGrpc) return new Error(`${foreignMessage(endpoint, 'etcd', message)}, or ${gatewayHint}`);
+  if (code === 'http_404')
+    return new Error(
+      `${place} has no JSON gateway of etcd (status 404); if it is etcd, ${grpcHint()}, or start it with --enable-grpc-gateway; otherwise check the address`,
+    );
+  return new Error(foreignMessage(endpoint, 'etcd', message));
+}
