@@ -1,21 +1,17 @@
 // Turns time series into line and dot layers. It preserves gaps, downsamples long runs, and marks isolated
 // points.
+import type { Merged, WindowRow } from '../results/merged-windows.js';
 import { type TimeAxis, timeEncoding } from './axes.js';
 import type { ChartLayer, PositionEncoding } from './chart-layer.js';
 import { outcomeColors } from './theme.js';
 
-/** A table row for one window. `elapsedSeconds` is the end of the window. */
-interface WindowRow {
-  elapsedSeconds: number;
-  windowSeconds: number;
-}
-
 /**
  * Returns one sample per row, placed at the middle of its window, so that a spike lines up with the fault
- * that caused it. Missing rows, as in an edited file, become a gap.
+ * that caused it. Missing rows, as in an edited file, become a gap. A merged row gives its lowest and its
+ * highest value.
  */
 export function windowSamples<Row extends WindowRow>(
-  rows: readonly Row[],
+  rows: readonly Merged<Row>[],
   valueIn: (row: Row) => number | null,
 ): Sample[] {
   const samples: Sample[] = [];
@@ -25,7 +21,11 @@ export function windowSamples<Row extends WindowRow>(
     // A difference of up to a tenth of a window is a rounding error, not a gap.
     if (index > 0 && fromSeconds - endSeconds > row.windowSeconds / 10)
       samples.push({ elapsedSeconds: (endSeconds + fromSeconds) / 2, value: null });
-    samples.push({ elapsedSeconds: row.elapsedSeconds - row.windowSeconds / 2, value: valueIn(row) });
+    const parts = row.range === undefined ? [row] : [row.range.least, row.range.most];
+    for (const [part, values] of parts.entries()) {
+      const elapsedSeconds = row.elapsedSeconds - row.windowSeconds * (1 - (part + 0.5) / parts.length);
+      samples.push({ elapsedSeconds, value: valueIn(values) });
+    }
     endSeconds = row.elapsedSeconds;
   }
   return samples;

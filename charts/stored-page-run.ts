@@ -1,5 +1,7 @@
 // Converts the tables of a stored run into the page's data model.
+
 import type { HistogramWindow } from '../results/histogram-windows.js';
+import type { Merged } from '../results/merged-windows.js';
 import type { RunTables } from '../results/read-run.js';
 import type { LatencyRow } from '../results/tables.js';
 import { describeFailover } from '../results/text/describe-failover.js';
@@ -17,7 +19,7 @@ export function storedPageRun(
   return {
     id,
     title: results?.run.name ?? id,
-    load: results === null ? '' : loadText(results.config),
+    load: [results && loadText(results.config), mergedWindowsNote(tables)].filter(Boolean).join('; '),
     store: results?.target.description ?? 'unknown store',
     startedAt: results?.run.startedAt ?? '',
     operations: tables.operations.map(({ name }) => name),
@@ -25,6 +27,9 @@ export function storedPageRun(
     activity: 'ended',
     windows,
     heat: mergedHeat(heatOf(tables, histograms)),
+    ...(tables.windowsPerRow !== undefined && {
+      errorCount: tables.summary.reduce((sum, { failed }) => sum + failed, 0),
+    }),
     annotations: results?.annotations ?? [],
     violations: (tables.violations ?? []).map(({ seconds, kind, key }) => ({ seconds, kind, key })),
     ...(results !== null && { failover: { facts: describeFailover(results), rows: eventRows(results) } }),
@@ -52,15 +57,43 @@ function phasesOf({ results }: RunTables, windows: readonly PageWindow[]): PageR
 }
 
 function windowsOf({ summary, operations, schedule }: RunTables): PageWindow[] {
-  return summary.map(({ elapsedSeconds, windowSeconds }, index) => {
+  return summary.flatMap(({ elapsedSeconds, windowSeconds, range }, index) => {
     const due = schedule?.[index];
-    return {
+    const whole = {
       from: elapsedSeconds - windowSeconds,
       to: elapsedSeconds,
       offered: due === undefined || due.windowSeconds <= 0 ? null : due.offered / due.windowSeconds,
       operations: operations.map(({ rows }) => operationOf(rows[index])),
     };
+    if (range === undefined) return [whole];
+    const halfSeconds = windowSeconds / 2;
+    const half = (which: 'best' | 'worst') =>
+      operations.map(({ rows }) => extremeOf(rows[index]?.range, which, halfSeconds));
+    return [
+      { ...whole, to: elapsedSeconds - halfSeconds, operations: half('best') },
+      { ...whole, from: elapsedSeconds - halfSeconds, operations: half('worst') },
+    ];
   });
+}
+
+/** Shows the best or the worst values of a merged row as a window that lasts `seconds`. */
+function extremeOf(
+  range: Merged<LatencyRow>['range'],
+  which: 'best' | 'worst',
+  seconds: number,
+): PageWindow['operations'][number] {
+  if (range === undefined || range.most.n + range.most.errors === 0) return operationOf(undefined);
+  const [ofSuccesses, ofRest] = which === 'best' ? [range.most, range.least] : [range.least, range.most];
+  // The worst latency stays, even if another of the windows had no success at all.
+  const latencies = operationOf({ ...ofRest, n: range.most.n });
+  return { ...latencies, ok: ofSuccesses.n * seconds, failed: ofRest.errors * seconds };
+}
+
+/** Says how to read the panels of a long run. */
+export function mergedWindowsNote({ windowsPerRow }: RunTables): string | undefined {
+  return windowsPerRow === undefined
+    ? undefined
+    : `points show the best and the worst of every ${windowsPerRow} windows`;
 }
 
 /** `row` may be undefined, because a run that was killed may not have written the last row of a file. */

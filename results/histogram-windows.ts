@@ -1,5 +1,5 @@
 // Reads the per-window latency histograms in histograms.hlog. They are reduced to the coarser buckets of
-// latency-steps.ts, so that a day-long run fits in memory.
+// latency-steps.ts, and those of a long run are added up into longer windows, so that any run fits in memory.
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { decodeFromCompressedBase64 } from 'hdr-histogram-js';
@@ -17,6 +17,13 @@ export interface HistogramWindow {
   counts: ReadonlyMap<number, number>;
 }
 
+interface Window extends HistogramWindow {
+  counts: Map<number, number>;
+}
+
+/** No heat map has more columns than this. */
+const windowsMax = 1024;
+
 /** Matches a log line: tag, start and length in seconds, maximum, and encoded counts. */
 const line = /^Tag=([^,]*),([\d.]+),([\d.]+),[\d.]+,(\S+)$/;
 
@@ -28,7 +35,9 @@ const otherTimes = /:(?:service|schedule-lag|timeout|definite|indefinite)$/;
  * An incomplete last line from a killed run is ignored.
  */
 export async function readHistograms(path: string): Promise<Map<string, HistogramWindow[]>> {
-  const windows = new Map<string, HistogramWindow[]>();
+  const windows = new Map<string, Window[]>();
+  /** The length of the merged windows. All operations share it, so that their columns line up. */
+  let spanSeconds = 0;
   let number = 0;
   let damaged: RunFileError | undefined;
   for await (const text of createInterface({ input: createReadStream(path), crlfDelay: Infinity })) {
@@ -41,7 +50,7 @@ export async function readHistograms(path: string): Promise<Map<string, Histogra
     windows.set(label, found);
     const fromSeconds = Number(from);
     try {
-      found.push({
+      append(found, spanSeconds, {
         fromSeconds,
         toSeconds: fromSeconds + Number(length),
         counts: stepCounts(decodeFromCompressedBase64(encoded!, 32, false)),
@@ -49,6 +58,20 @@ export async function readHistograms(path: string): Promise<Map<string, Histogra
     } catch (error) {
       damaged = new RunFileError({ path, line: number }, 'its histogram cannot be decoded', error);
     }
+    if (found.length <= windowsMax) continue;
+    spanSeconds =
+      2 * Math.max(spanSeconds, (found.at(-1)!.toSeconds - found[0]!.fromSeconds) / found.length, 0.001);
+    for (const own of windows.values()) for (const one of own.splice(0)) append(own, spanSeconds, one);
   }
   return windows;
+}
+
+function append(windows: Window[], spanSeconds: number, window: Window): void {
+  if (spanSeconds === 0) return void windows.push(window);
+  const middleSeconds = (window.fromSeconds + window.toSeconds) / 2;
+  const fromSeconds = Math.floor(middleSeconds / spanSeconds) * spanSeconds;
+  const last = windows.at(-1);
+  if (last?.fromSeconds !== fromSeconds) return void windows.push({ ...window, fromSeconds });
+  last.toSeconds = Math.max(last.toSeconds, window.toSeconds);
+  for (const [step, count] of window.counts) last.counts.set(step, (last.counts.get(step) ?? 0) + count);
 }

@@ -1,14 +1,14 @@
 // Reads `<operation>_single.csv`, which rkv and rcl_bench write with one row per successful operation, and summarizes it in
 // windows of one second. The file is parsed in chunks, because it can have millions of rows.
-import { createReadStream } from 'node:fs';
+
 import { stat } from 'node:fs/promises';
-import { parseTable, RunFileError } from './parse-table.js';
+import { RunFileError } from './parse-table.js';
 import type { Results } from './schema.js';
-import { type LatencyRow, type SampleRow, sampleTable } from './tables.js';
+import { headerOf, tableChunks, textChunks } from './table-chunks.js';
+import { type LatencyRow, sampleTable } from './tables.js';
 
 /** The file size is limited because every latency is kept in memory to compute exact percentiles. */
 const fileBytesMax = 2 ** 30;
-const chunkBytes = 2 ** 20;
 const durationDaysMax = 7;
 const windowMs = 1000;
 
@@ -26,7 +26,8 @@ interface SampledRun {
 
 /** Returns true if the first lines of the file name the columns of a sample file. */
 export async function isSampleFile(path: string): Promise<boolean> {
-  for await (const text of textChunks(path)) return headerOf(text) !== undefined;
+  for await (const text of textChunks(path))
+    return /^(?=.*\btimestamp\b).*\bmicroseconds\b/is.test(headerOf(text));
   return false;
 }
 
@@ -46,7 +47,7 @@ export async function readSampleWindows(
   const windows = new Map<number, Window>();
   let origin: { ms: number; isOfRun: boolean } | undefined;
   let [firstMs, lastMs] = [Number.POSITIVE_INFINITY, 0];
-  for await (const samples of sampleChunks(path))
+  for await (const samples of tableChunks(path, sampleTable))
     for (const { timestampMs, units, us } of samples) {
       origin ??= originOf(timestampMs, run);
       const offsetMs = timestampMs - origin.ms;
@@ -119,36 +120,4 @@ function rowsOf(
       errors: 0,
     };
   });
-}
-
-async function* sampleChunks(path: string): AsyncGenerator<SampleRow[]> {
-  let header: string | undefined;
-  let skippedLines = 0;
-  for await (const text of textChunks(path)) {
-    const body = header === undefined ? text.slice(headerOf(text)?.length) : text;
-    header ??= headerOf(text) ?? '';
-    yield parseTable(header + body, sampleTable, path, skippedLines);
-    skippedLines += body.split('\n').length - 1;
-  }
-}
-
-/** Returns the text up to the end of the header line. Excel may put a `sep=` line before it. */
-function headerOf(text: string): string | undefined {
-  return /^(?:sep=.*)?\s*(?=.*\btimestamp\b)(?=.*\bmicroseconds\b).*(?:\r\n?|\n)?/i.exec(
-    text.slice(0, 1000),
-  )?.[0];
-}
-
-/** Yields the file in pieces that end at line breaks. */
-async function* textChunks(path: string): AsyncGenerator<string> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let rest = '';
-  for await (const bytes of createReadStream(path, { highWaterMark: chunkBytes }) as AsyncIterable<Buffer>) {
-    decoder ??= new TextDecoder({ 255: 'utf-16le', 254: 'utf-16be' }[bytes[0]!] ?? 'utf-8');
-    const text = rest + decoder.decode(bytes, { stream: true });
-    const end = text.lastIndexOf('\n') + 1 || text.lastIndexOf('\r') + 1 || text.length;
-    rest = text.slice(end);
-    yield text.slice(0, end);
-  }
-  if (rest !== '') yield rest;
 }

@@ -1,14 +1,17 @@
 // Reads a run folder: its CSV tables, and results.json, which basho_bench folders do not have. A missing or damaged file is a
 // RunFileError.
-import { readdir, readFile } from 'node:fs/promises';
+
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type * as z from 'zod';
 import { toDotPath } from 'zod/v4/core';
 import { decodeText, TextEncodingError } from '../platform/decode-text.js';
 import { reasonOf } from '../platform/rkv-error.js';
+import { type Merged, WindowMerger, type WindowRow } from './merged-windows.js';
 import { parseTable, RunFileError } from './parse-table.js';
 import { isSampleFile, readSampleWindows, sampledRun } from './read-run-samples.js';
 import { type Results, resultsSchema } from './schema.js';
+import { chunkBytes, tableChunks } from './table-chunks.js';
 import {
   fileLabel,
   type LatencyRow,
@@ -33,16 +36,18 @@ export { RunFileError };
 export interface OperationTable {
   name: string;
   label: string;
-  rows: LatencyRow[];
+  rows: Merged<LatencyRow>[];
   /** The service times in the same windows, if the run wrote them. */
   service?: LatencyRow[];
 }
 
 export interface RunTables {
   directory: string;
-  summary: SummaryRow[];
+  summary: Merged<SummaryRow>[];
+  /** Set for a long run, in which each row of the tables merges this many windows. */
+  windowsPerRow?: number;
   /** Only open-loop runs have a schedule. */
-  schedule?: ScheduleRow[];
+  schedule?: Merged<ScheduleRow>[];
   /** Ordered as in results.json. Operations that it does not list come last, sorted by label. */
   operations: OperationTable[];
   /** Only verified runs have this table. */
@@ -62,22 +67,24 @@ export async function readRun(directory: string): Promise<RunTables> {
   if (!folder.names.includes('summary.csv'))
     throw new RunFileError({ path: directory }, 'not a run folder: it has no summary.csv');
   const results = (await folder.read('results.json', readResults)) ?? null;
-  const summary = await readTable(join(directory, 'summary.csv'), summaryTable);
+  const { rows: summary, size } = await readWindows(join(directory, 'summary.csv'), summaryTable);
+  const readAligned = (path: string) => readLatencies(path, size);
   const labels = folder.names
     .filter((name) => name.endsWith(latenciesSuffix))
     .map((name) => name.slice(0, -latenciesSuffix.length));
   const operations: OperationTable[] = [];
   for (const { name, label } of nameOperations(labels, results)) {
-    const rows = await readLatencies(join(directory, label + latenciesSuffix));
-    const service = await folder.read(label + serviceSuffix, readLatencies);
+    const rows = await readAligned(join(directory, label + latenciesSuffix));
+    const service = await folder.read(label + serviceSuffix, readAligned);
     operations.push({ name, label, rows, ...(service && { service }) });
   }
-  const schedule = await folder.read('schedule.csv', readSchedule);
+  const schedule = await folder.read('schedule.csv', (path) => readSchedule(path, size));
   const violations = await folder.read('violations.csv', readViolations);
   const percentiles = await folder.read('percentiles.csv', readPercentiles);
   return {
     directory,
     summary,
+    ...(size > 1 && { windowsPerRow: size }),
     ...(schedule && { schedule }),
     operations,
     ...(violations && { violations }),
@@ -172,10 +179,30 @@ export async function readJson<Shape>(path: string, schema: z.ZodType<Shape>): P
   throw new RunFileError({ path }, problem, parsed.error);
 }
 
-const readLatencies = (path: string): Promise<LatencyRow[]> => readTable(path, latencyTable);
-const readSchedule = (path: string): Promise<ScheduleRow[]> => readTable(path, scheduleTable);
+const readLatencies = async (path: string, size?: number) =>
+  (await readWindows(path, latencyTable, size)).rows;
+const readSchedule = async (path: string, size?: number) =>
+  (await readWindows(path, scheduleTable, size)).rows;
 const readViolations = (path: string): Promise<ViolationRow[]> => readTable(path, violationTable);
 const readPercentiles = (path: string): Promise<PercentileRow[]> => readTable(path, percentileTable);
+
+/** Reads a table that has a row per window, and so grows with the length of the run. */
+async function readWindows<Row extends WindowRow>(
+  path: string,
+  table: Table<Row>,
+  size?: number,
+): Promise<WindowMerger<Row>> {
+  const merger = new WindowMerger<Row>(size);
+  const bytes = (await stat(path).catch(() => undefined))?.size ?? 0;
+  // Reading a file whole gives better errors about its encoding.
+  const chunks = bytes > chunkBytes ? tableChunks(path, table) : [await readTable(path, table)];
+  try {
+    for await (const rows of chunks) for (const row of rows) merger.add(row);
+  } catch (error) {
+    throw error instanceof RunFileError ? error : new RunFileError({ path }, problemOf(error), error);
+  }
+  return merger;
+}
 
 async function readTable<Row>(path: string, table: Table<Row>): Promise<Row[]> {
   return parseTable(await readText(path), table, path);

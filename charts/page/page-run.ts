@@ -18,6 +18,8 @@ export interface PageRun {
   readonly activity: PageActivity;
   readonly windows: readonly PageWindow[];
   readonly heat: readonly HeatColumn[];
+  /** The number of errors in a long run, whose `windows` are extremes and so cannot be added up. */
+  readonly errorCount?: number;
   /** The time spans that the charts shade: warm-up, faults and recoveries. */
   readonly annotations: readonly Annotation[];
   readonly violations: readonly PageViolation[];

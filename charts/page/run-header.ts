@@ -170,7 +170,7 @@ function metricsOf(run: PageRun): [string, string][] {
       : [];
   const latest = windows.at(-1);
   const slowest = Math.max(0, ...(latest?.operations.map(({ p99 }) => p99 ?? 0) ?? []));
-  const errors = windows.reduce((sum, window) => sum + countOf(window, 'failed'), 0);
+  const errors = run.errorCount ?? windows.reduce((sum, window) => sum + countOf(window, 'failed'), 0);
   const seconds = latest === undefined ? 0 : latest.to - latest.from;
   return [
     status,

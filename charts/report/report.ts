@@ -9,7 +9,7 @@ import { describeReport } from '../../results/text/run-report.js';
 import { describeRun } from '../describe-run.js';
 import { packRun } from '../page/packed-run.js';
 import { storeCosts } from '../store-costs.js';
-import { storedPageRun } from '../stored-page-run.js';
+import { mergedWindowsNote, storedPageRun } from '../stored-page-run.js';
 import { type Figure, inlineFigure } from './figures.js';
 import { type Html, html, nothing, section } from './html.js';
 import { machineCurvesSection } from './machine-curves.js';
@@ -46,8 +46,15 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
   const measured = report
     ? [report.verdict, report.operations, report.errors, report.load, ...report.findings]
     : [];
+  const merged = mergedWindowsNote(run);
   const sections = [
-    section('Over time', html`<div id="panels">${figures.run.map(figure)}</div>`),
+    section(
+      'Over time',
+      html`<div id="panels">${figures.run.map(figure)}</div>`,
+      merged === undefined
+        ? nothing
+        : html`<p>This run is long, so ${merged}. The CSV files have every window.</p>`,
+    ),
     ...measured.map((one) => sectionHtml(one)),
     figures.proofs?.length ? section('First violations', html`${figures.proofs.map(figure)}`) : nothing,
     violationsSection(run),
