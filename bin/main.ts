@@ -1,11 +1,13 @@
 // The rkv command line. It loads and runs the requested command, and prints expected errors without a stack trace.
 // Each command is implemented in its feature's folder.
+
 import { createRequire } from 'node:module';
 import yargs, { type CommandModule } from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { splitToolWords } from '../bench/cli/from/tool-words.js';
 import { redactUrlsIn } from '../bench/config/store-url.js';
 import { ExitCode } from '../platform/exit-codes.js';
+import { handleHangUps } from '../platform/hang-up.js';
 import { RkvError } from '../platform/rkv-error.js';
 import { postponeMemoryReducer, withSmallYoungGeneration } from '../platform/v8-flags.js';
 import { coloursFor } from '../results/text/colours.js';
@@ -28,13 +30,9 @@ class UsageError extends RkvError {
 
 const verb = process.argv[2] ?? '';
 if (verb === 'bench' || verb === 'agent') postponeMemoryReducer();
+// A server gives SIGHUP its own meaning.
+handleHangUps({ ownsSignal: ['bench', 'agent', 'charts', 'ui'].includes(verb) });
 const commands = await withSmallYoungGeneration(loadCommands);
-
-// The reader of a pipe may exit early (`| head`), which is not an error.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(ExitCode.success);
-  throw error;
-});
 
 const words = splitToolWords(hideBin(process.argv)).own;
 // yargs shows hidden flags only when help is requested explicitly.

@@ -1,6 +1,8 @@
 // `rkv charts`: draws the charts of stored runs and prints the path of each file. The subcommands `latency`,
 // `throughput`, `summary` and `compare` take the same arguments as rcl_bench's R scripts.
+
 import type { Argv, CommandModule } from 'yargs';
+import { resolveCurrent } from '../results/current-run.js';
 import { ChartError } from './render.js';
 
 interface ChartsArguments extends ChartFlags {
@@ -67,17 +69,31 @@ async function draw(
   switch (request.kind) {
     case 'runs':
       for (const directory of request.directories) {
-        for (const path of await drawFolder(directory, options)) onWritten(path);
+        for (const path of await drawFolder(resolveCurrent(directory), options)) onWritten(path);
       }
       return;
     case 'latency':
-      return onWritten(await drawLatency(request.csvPath, request.pngPath, request.operation));
+      return onWritten(
+        await drawLatency(
+          resolveCurrent(request.csvPath),
+          resolveCurrent(request.pngPath),
+          request.operation,
+        ),
+      );
     case 'throughput':
-      return onWritten(await drawThroughput(request.csvPath, request.pngPath, request.operation));
+      return onWritten(
+        await drawThroughput(
+          resolveCurrent(request.csvPath),
+          resolveCurrent(request.pngPath),
+          request.operation,
+        ),
+      );
     case 'compare':
-      return onWritten(await drawCompared(request.runs, request.pngPath, options));
+      return onWritten(await drawCompared(request.runs, resolveCurrent(request.pngPath), options));
     case 'summary':
-      return onWritten(await drawSummary(request.directory, request.pngPath, options));
+      return onWritten(
+        await drawSummary(resolveCurrent(request.directory), resolveCurrent(request.pngPath), options),
+      );
     default:
       return unreachable(request);
   }

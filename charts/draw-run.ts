@@ -1,8 +1,10 @@
 // Reads the tables in a results folder and writes its PNGs and report. This file lists which charts a run
 // gets. Each chart's appearance is defined in its own file.
+
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import type { TopLevelSpec } from 'vega-lite';
+import { resolveCurrent } from '../results/current-run.js';
 import { comparisonReportSchema, searchReportSchema } from '../results/findings.js';
 import { type HistogramWindow, readHistograms } from '../results/histogram-windows.js';
 import { readMachineCurves } from '../results/read-measurements.js';
@@ -278,7 +280,9 @@ export async function drawCompared(
   pngPath: string,
   options: Pick<DrawRunOptions, 'all'> = {},
 ): Promise<string> {
-  const read = await Promise.all(runs.map(async (one) => ({ ...one, run: await readRun(one.directory) })));
+  const read = await Promise.all(
+    runs.map(async (one) => ({ ...one, run: await readRun(resolveCurrent(one.directory)) })),
+  );
   const labels = read.map((one) => legendLabel(one, read));
   const isDouble = (label: string): boolean => labels.indexOf(label) !== labels.lastIndexOf(label);
   const named = labels.map((label, i) => ({

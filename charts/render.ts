@@ -4,6 +4,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import type { TopLevelSpec } from 'vega-lite';
+import { createFolderOf } from '../platform/output-file.js';
 import { RkvError } from '../platform/rkv-error.js';
 import { writeWholeFile } from '../results/write-whole-file.js';
 import { type FontFace, textWidth } from './font.js';
@@ -63,16 +64,19 @@ function faceOf(item: TextItem): FontFace {
   return item.fontWeight === 'bold' || Number(item.fontWeight) >= 600 ? 'bold' : 'regular';
 }
 
-/** Replaces the file atomically. Throws a ChartError that gives the reason if it cannot be written. */
+/** Creates the folder and replaces the file atomically. Throws a ChartError that gives the reason if that fails. */
 export async function writeChart(path: string, png: Uint8Array): Promise<void> {
-  await writeWholeFile(path, png).catch((cause: NodeJS.ErrnoException) => {
-    const reason = reasons[cause.code ?? ''] ?? cause.message;
-    throw new ChartError(`${path} cannot be written: ${reason}`, { cause });
-  });
+  try {
+    createFolderOf(path);
+    await writeWholeFile(path, png);
+  } catch (cause) {
+    const { code = '', message } = cause as NodeJS.ErrnoException;
+    throw new ChartError(`${path} cannot be written: ${reasons[code] ?? message}`, { cause });
+  }
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  ENOENT: 'its folder does not exist',
+  ENOENT: 'its folder cannot be created',
   ENOTDIR: 'part of its path is not a folder',
   EISDIR: 'it is a folder',
   EACCES: 'permission denied',

@@ -2,6 +2,7 @@
 
 import type { Argv, CommandModule } from 'yargs';
 import { ExitCode } from '../../platform/exit-codes.js';
+import { prepareOutputFile } from '../../platform/output-file.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import type { Results } from '../../results/schema.js';
 import { declareFlags } from '../config/declare-flags.js';
@@ -11,7 +12,7 @@ import type { BenchConfigInput } from '../config/schema.js';
 import { prepareTests, runTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { concludeRun } from '../judge/conclude-run.js';
-import { checkJunit, type JunitSuite, writeJunit } from '../report/files/index.js';
+import { type JunitSuite, writeJunit } from '../report/files/index.js';
 import { openBrowser } from '../report/live/open-page.js';
 import { renderReport, unwrittenLines } from '../report/terminal/console-report.js';
 import { LiveView } from '../report/terminal/live-view.js';
@@ -21,7 +22,6 @@ import { type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import { runBench } from '../run/run-bench.js';
 import { type RunOnPage, runWithPage } from '../run/run-with-page.js';
 import { OverwritePause } from '../run/store-data/overwrite-pause.js';
-import { checkHistoryFile } from '../run/write-history.js';
 import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../stores/own-network.js';
 import { checkRereadable } from '../stores/own-network-problems.js';
 import { dryRun, dryRunOption } from './dry-run.js';
@@ -81,11 +81,11 @@ export async function runPrepared(
     return runInOwnNetwork(openBrowser);
   }
   endWithOuterProcess();
-  if (given.junit !== undefined) await checkJunit(given.junit);
+  if (given.junit !== undefined) prepareOutputFile('--junit', given.junit);
   if (given.history !== undefined) {
     if (plan.verify === undefined)
       throw new RkvError('--history needs verification, which is turned off; add --verify');
-    checkHistoryFile(given.history);
+    prepareOutputFile('--history', given.history);
   }
   for (const note of notes) process.stderr.write(`${note}\n`);
   const live = given.quiet ? undefined : new LiveView(process.stderr);

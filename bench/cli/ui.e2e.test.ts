@@ -34,7 +34,8 @@ describe.skipIf(!hasBrowser)('rkv ui', () => {
       const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
       await withBrowser(async (browser) => {
         const { page, errors } = await newPage(browser);
-        await page.goto(address);
+        // The root address leads to the list too.
+        await page.goto(new URL('/', address).href);
         const rows = page.locator('tbody tr');
         await rows.nth(3).waitFor();
         for (const width of [390, 1440]) {

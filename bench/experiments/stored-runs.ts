@@ -1,7 +1,9 @@
 // Finds stored runs: all runs in a results folder, or the one that the user names.
+
 import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { ConfigurationError } from '../../platform/configuration-error.js';
+import { currentName, resolveCurrent } from '../../results/current-run.js';
 import { RunFileError, readResults } from '../../results/read-run.js';
 import type { Results } from '../../results/schema.js';
 
@@ -27,7 +29,7 @@ const batch = 32;
 
 /** With `nested`, the result includes the runs of comparisons and searches. */
 export async function readRuns(base: string, { nested = false } = {}): Promise<StoredRuns> {
-  const found = await runFolders(base, nested ? depthMax : 1);
+  const found = await runFolders(resolveCurrent(base), nested ? depthMax : 1);
   if (found === undefined)
     throw new ConfigurationError([
       { path: 'results', message: `there is no folder "${base}"; choose another with --results DIR` },
@@ -48,7 +50,16 @@ export async function readRuns(base: string, { nested = false } = {}): Promise<S
     await Promise.all(read);
   }
   runs.sort((a, b) => b.results.run.startedAt.localeCompare(a.results.run.startedAt));
-  return { runs, damaged, unfinished };
+  return { runs: runs.filter((run) => !isCopyOfLink(run, runs)), damaged, unfinished };
+}
+
+/** An archive may have stored `current` as a copy of the latest run, which must not count twice. */
+function isCopyOfLink({ folder, results }: StoredRun, all: readonly StoredRun[]): boolean {
+  const isOriginal = (other: StoredRun): boolean =>
+    other.folder !== folder &&
+    dirname(other.folder) === dirname(folder) &&
+    other.results.run.id === results.run.id;
+  return basename(folder) === currentName && all.some(isOriginal);
 }
 
 interface RunFolder {
@@ -62,7 +73,10 @@ async function runFolders(folder: string, depth: number): Promise<RunFolder[] | 
   if (entries === undefined) return undefined;
   const has = (file: string): boolean => entries.some(({ name }) => name === file);
   if (has(resultsFile)) return [{ folder, isFinished: true }];
-  const below = depth === 0 ? [] : entries.filter((entry) => entry.isDirectory());
+  const below =
+    depth === 0
+      ? []
+      : entries.filter((entry) => entry.isDirectory() && !entry.name.startsWith(`.${currentName}-`));
   const found = await Promise.all(
     below.map(async ({ name }) => {
       const path = join(folder, name);
@@ -76,7 +90,7 @@ async function runFolders(folder: string, depth: number): Promise<RunFolder[] | 
 
 /** Finds a run by its folder, its ID, a prefix of its ID, or its name. A name selects the newest run that has it. */
 export async function findRun(text: string, base: string): Promise<StoredRun> {
-  for (const folder of [text, join(base, text)]) {
+  for (const folder of [text, join(base, text)].map(resolveCurrent)) {
     const names: string[] = await readdir(folder).catch(() => []);
     if (names.includes(resultsFile)) return { folder, results: await readResults(join(folder, resultsFile)) };
   }

@@ -14,7 +14,7 @@ test('a failed threshold gives exit code 4 and appears in every output', async (
     expect(wrong.code).toBe(3);
     expect(wrong.stderr).toContain('cannot read the threshold "put.max < soon"');
 
-    const nowhere = await runRkv([...run, '--results', folder, '--junit', join(folder, 'no', 'rkv.xml')]);
+    const nowhere = await runRkv([...run, '--results', folder, '--junit', folder]);
     expect([nowhere.code, nowhere.stdout]).toEqual([3, '']);
     expect(nowhere.stderr).toContain('cannot be written');
     expect(await readdir(folder)).toEqual([]);

@@ -2,8 +2,9 @@
 // one exits immediately. Servers that rkv started exit with it.
 
 import { ExitCode } from '../../platform/exit-codes.js';
+import { finishOnHangUp } from '../../platform/hang-up.js';
 
-/** Calls `work` with a signal that the first Ctrl-C (or SIGTERM) aborts. */
+/** Calls `work` with a signal that the first Ctrl-C (or SIGTERM) aborts, and so does the loss of the terminal. */
 export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interruption = new AbortController();
   const onSignal = (): void => {
@@ -13,7 +14,7 @@ export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise
   process.on('SIGINT', onSignal);
   process.on('SIGTERM', onSignal);
   try {
-    return await work(interruption.signal);
+    return await work(AbortSignal.any([interruption.signal, finishOnHangUp()]));
   } finally {
     process.off('SIGINT', onSignal);
     process.off('SIGTERM', onSignal);

@@ -1,31 +1,8 @@
 // Writes the history file that `--history` names.
-import {
-  closeSync,
-  existsSync,
-  fstatSync,
-  ftruncateSync,
-  mkdirSync,
-  openSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { dirname } from 'node:path';
-import { RkvError, reasonOf } from '../../platform/rkv-error.js';
+import { closeSync, fstatSync, ftruncateSync, openSync, writeFileSync } from 'node:fs';
 import { historyLines, type RecordedRun } from '../verify/history-file/history-lines.js';
 
 const chunkLength = 1 << 16;
-
-/** Throws an RkvError if the file cannot be written. An existing file keeps its content. */
-export function checkHistoryFile(path: string): void {
-  try {
-    const existed = existsSync(path);
-    mkdirSync(dirname(path), { recursive: true });
-    closeSync(openSync(path, 'a'));
-    if (!existed) rmSync(path);
-  } catch (error) {
-    throw new RkvError(`--history "${path}" cannot be written (${reasonOf(error)})`);
-  }
-}
 
 /** Writes the history to `path`. File system errors are passed on to the caller. */
 export function writeHistory(path: string, run: RecordedRun): void {

@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { ExitCode } from '../../platform/exit-codes.js';
+import { finishOnHangUp } from '../../platform/hang-up.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import { answerRequests, type ListenAddress, listenOutside } from './own-network-channel.js';
 
@@ -77,11 +78,12 @@ export async function runInOwnNetwork(onBrowse?: (url: string) => void): Promise
   answerRequests(child, onBrowse);
   const pass = (signal: NodeJS.Signals): void => void child.kill(signal);
   for (const signal of forwardedSignals) process.on(signal, pass);
+  finishOnHangUp().addEventListener('abort', () => pass('SIGHUP'));
   try {
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
     if (code !== null) return code;
     // The child dies of these signals only before it has installed its handlers, or after it has removed them.
-    if (signal === 'SIGINT' || signal === 'SIGTERM') return ExitCode.interrupted;
+    if (signal === 'SIGINT' || signal === 'SIGTERM' || signal === 'SIGHUP') return ExitCode.interrupted;
     throw new RkvError(`the run was killed by ${signal}`, { exitCode: ExitCode.incomplete });
   } finally {
     for (const signal of forwardedSignals) process.off(signal, pass);

@@ -1,6 +1,6 @@
 /**
  * The entry point of a server process forked by `ChildServer`. It exits when the IPC channel closes, so it
- * never outlives its launcher. It ignores SIGINT, which a terminal sends to the whole process group, because
+ * never outlives its launcher. It ignores SIGINT and SIGHUP, which a terminal sends to the whole process group, because
  * the launcher decides when to stop.
  */
 import { ExitCode } from '../../platform/exit-codes.js';
@@ -74,7 +74,7 @@ function fail(error: unknown): void {
   );
 }
 
-process.on('SIGINT', () => {});
+for (const signal of ['SIGINT', 'SIGHUP']) process.on(signal, () => {});
 if (process.send === undefined) {
   process.stderr.write('rkv: only rkv cluster can run this file; use rkv server to start one server.\n');
   process.exit(ExitCode.invalidInput);

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { resolveCurrent } from '../../../results/current-run.js';
 import { readResults } from '../../../results/read-run.js';
 import type { Results } from '../../../results/schema.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
@@ -96,9 +97,9 @@ async function prepare(given: ReplayArguments): Promise<PreparedRun> {
       },
     ]);
   if (trace !== undefined) return prepareTrace({ ...flags, trace, format, speed });
-  const results = await readResults(join(folder!, 'results.json'));
+  const results = await readResults(resolveCurrent(join(folder!, 'results.json')));
   if (recorded && results.recorded !== undefined && format === undefined) {
-    const file = join(folder!, traceFileName);
+    const file = resolveCurrent(join(folder!, traceFileName));
     const prepared = await prepareTrace(
       { ...flags, trace: file, speed },
       { settings: replayedSettings(results, given).settings, ...spansOf(results) },

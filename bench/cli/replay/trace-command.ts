@@ -1,10 +1,12 @@
 // `rkv bench trace` prints a recorded run or a trace file as CSV.
+
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { CommandModule } from 'yargs';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { resolveCurrent } from '../../../results/current-run.js';
 import { traceFileName } from '../../report/files/index.js';
 import { type Trace, traceCsvHeader, traceCsvLines } from '../../workload/trace/index.js';
 import { readTrace } from './read-trace.js';
@@ -27,7 +29,7 @@ export const traceCommand: CommandModule<object, TraceArguments> = {
       })
       .example('$0 bench trace results/current | head', 'the first operations of the last run'),
   handler: async ({ path }) => {
-    const { operations, entries, notes } = await readTrace({ trace: fileOf(path) });
+    const { operations, entries, notes } = await readTrace({ trace: fileOf(resolveCurrent(path)) });
     for (const note of notes) console.error(note);
     // Print the driver's operation names, because this run's labels mean nothing to other tools.
     const names = operations.map(({ name, operation = name }) => operation);

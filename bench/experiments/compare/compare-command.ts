@@ -3,7 +3,9 @@
 import { statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
+import { prepareOutputFile } from '../../../platform/output-file.js';
 import { RkvError } from '../../../platform/rkv-error.js';
+import { resolveCurrent } from '../../../results/current-run.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import { type RunArguments, runFlags } from '../../config/flags.js';
 import { writeJunit } from '../../report/files/index.js';
@@ -106,7 +108,8 @@ type Settings = ReturnType<typeof readSettings>;
 
 async function compare(given: CompareArguments): Promise<number> {
   const settings = readSettings(given);
-  const areFolders = given.sides.map(isFolder);
+  if (given.chart !== undefined) prepareOutputFile('--chart', given.chart);
+  const areFolders = given.sides.map(resolveCurrent).map(isFolder);
   if (!areFolders.includes(true)) return compareConfigurations(given, settings);
   if (areFolders.includes(false))
     throw new RkvError(

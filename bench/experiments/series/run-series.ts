@@ -1,17 +1,19 @@
 // Runs a command that makes several runs: a sweep, a search, a comparison or redis-benchmark's tests. This
 // file owns the warnings, the network namespace, the folder, Ctrl-C, the live page, JUnit and the charts, so
 // that all commands treat them alike. A command only chooses the next run and analyzes the results.
+
 import { existsSync } from 'node:fs';
 import { mkdir, rmdir } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import type * as z from 'zod';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { ExitCode } from '../../../platform/exit-codes.js';
+import { prepareOutputFile } from '../../../platform/output-file.js';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import type { Conclusion } from '../../../results/checks.js';
 import { readJson } from '../../../results/read-run.js';
 import type { RunArguments } from '../../config/flags.js';
-import { checkJunit, checkResultsBase, newRunId, writeJunit } from '../../report/files/index.js';
+import { checkResultsBase, newRunId, writeJunit } from '../../report/files/index.js';
 import { openBrowser } from '../../report/live/open-page.js';
 import { plainText } from '../../report/terminal/text-table.js';
 import { compilingLate, drawFindings } from '../../run/draw-charts.js';
@@ -33,7 +35,9 @@ type SeriesKind = keyof typeof kinds;
 
 export interface SeriesRequest {
   readonly kind: SeriesKind;
-  readonly given: Pick<RunArguments, 'quiet' | 'charts' | 'junit' | 'ui' | 'verbose'> & { resume?: string | undefined };
+  readonly given: Pick<RunArguments, 'quiet' | 'charts' | 'junit' | 'ui' | 'verbose'> & {
+    resume?: string | undefined;
+  };
   readonly needs: SeriesNeeds;
   /** The results folder, in which the series gets a subfolder. */
   readonly base: string;
@@ -57,7 +61,7 @@ export async function runSeries(
   endWithOuterProcess();
   needs.notes.forEach(warn);
   await checkResultsBase(given.resume ?? base);
-  if (given.junit !== undefined) await checkJunit(given.junit);
+  if (given.junit !== undefined) prepareOutputFile('--junit', given.junit);
   const subject = await SubjectRecord.open(given.resume, warn);
   await subject.checkFiles(needs.files);
   const { hasFolder, isResumable } = kinds[kind];
@@ -71,7 +75,9 @@ export async function runSeries(
     end = await untilInterrupted((interrupted) => {
       const signal = page === undefined ? interrupted : AbortSignal.any([interrupted, page.stopSignal]);
       const isVerbose = given.verbose === true;
-      return measure(new Series({ folder, signal, subject, isResumable, isVerbose, watch: page, note, warn }));
+      return measure(
+        new Series({ folder, signal, subject, isResumable, isVerbose, watch: page, note, warn }),
+      );
     });
   } finally {
     page?.close();

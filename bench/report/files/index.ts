@@ -1,6 +1,6 @@
 export type { AppendedFile } from './appended-file.js';
 export { highestOfCounter, visitCounters } from './histogram-encoding.js';
-export { checkJunit, type JunitSuite, writeJunit } from './junit-file.js';
+export { type JunitSuite, writeJunit } from './junit-file.js';
 export {
   collidingOperations,
   HistogramLog,

@@ -1,4 +1,7 @@
-import { expect, test } from 'vitest';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import { conclude } from '../../../results/checks.js';
 import { junitXml, writeJunit } from './junit-file.js';
 
@@ -24,8 +27,8 @@ const results = {
 
 test('writes a test case per check, and escapes XML', () => {
   expect(junitXml(results)).toBe(`<?xml version="1.0" encoding="UTF-8"?>
-<testsuites tests="4" failures="2" skipped="1" time="5.001">
-  <testsuite name="rkv redis" timestamp="2026-01-01T00:00:00.000Z" id="abc" tests="4" failures="2" skipped="1" time="5.001">
+<testsuites tests="4" failures="2" errors="0" time="5.001">
+  <testsuite name="rkv redis" timestamp="2026-01-01T00:00:00.000Z" id="abc" tests="4" failures="2" errors="0" time="5.001" skipped="1">
     <testcase classname="rkv" name="verdict is VALID">
       <skipped message="lost &quot;node1&quot; &amp; more"/>
     </testcase>
@@ -41,8 +44,12 @@ test('writes a test case per check, and escapes XML', () => {
 `);
 });
 
-test('gives a clear error if the file cannot be written', async () => {
-  await expect(writeJunit('/nowhere/at/all.xml', results)).rejects.toThrow(
-    /^--junit "\/nowhere\/at\/all\.xml" cannot be written/,
-  );
+test('creates the folder of the file, and gives a clear error if it cannot', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'rkv-junit-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const path = join(folder, 'reports', 'rkv', 'junit.xml');
+  await writeJunit(path, results);
+  expect(await readFile(path, 'utf8')).toBe(junitXml(results));
+  for (const wrong of [join(path, 'below-a-file.xml'), folder])
+    await expect(writeJunit(wrong, results)).rejects.toThrow(`--junit "${wrong}" cannot be written`);
 });

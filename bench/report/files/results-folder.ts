@@ -1,10 +1,12 @@
 // Creates a run's folder, `<base>/<run id>`, and points the link `<base>/current` at it.
 
-import { lstat, mkdir, mkdtemp, rename, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { customAlphabet } from 'nanoid';
 import { reasonOfFailure } from '../../../platform/file-failure.js';
 import { RkvError } from '../../../platform/rkv-error.js';
+import { currentName } from '../../../results/current-run.js';
+import { kindOfCurrent, pointCurrentAt } from './current-link.js';
 
 /** The alphabet omits characters that are easily confused, so that an id can be read aloud. */
 const randomPart = customAlphabet('23456789abcdefghjkmnpqrstuvwxyz', 4);
@@ -45,11 +47,9 @@ export async function checkResultsBase(base: string): Promise<void> {
   // A full disk may still allow new folders, so also write a file.
   const written = writeFile(join(trial, 'room'), Buffer.alloc(roomBytes));
   await written.catch(refuse(base)).finally(() => rm(trial, { recursive: true, force: true }));
-  const current = join(base, 'current');
-  const entry = await lstat(current).catch(() => undefined);
-  if (entry !== undefined && !entry.isSymbolicLink()) {
+  if ((await kindOfCurrent(base)) === 'foreign') {
     throw new ResultsFolderError(
-      `${current} is not a link, so rkv does not replace it; move it away or use --results DIR`,
+      `${join(base, currentName)} is not a link or a run, so rkv does not replace it; move it away or use --results DIR`,
     );
   }
 }
@@ -64,13 +64,7 @@ export async function createResultsFolder(
   try {
     await mkdir(base, { recursive: true });
     await mkdir(path);
-    // Renaming a new link over the old one replaces it atomically.
-    const link = join(base, `.current-${id}`);
-    await symlink(id, link);
-    await rename(link, join(base, 'current')).catch(async (error) => {
-      await rm(link, { force: true });
-      throw error;
-    });
+    await pointCurrentAt(base, id);
   } catch (error) {
     refuse(base)(error);
   }

@@ -121,6 +121,8 @@ class OpenPage implements PageServer {
     if (request.method === 'POST') return this.#command(pathname, request, response);
     if (request.method !== 'GET') return sendJson(response, 405, { problem: 'use GET or POST' });
     const { live, runs } = this.#parts;
+    if (pathname === '/' && live === undefined)
+      return void response.writeHead(302, { location: '/runs' }).end();
     if (pathname === '/api/events' && live !== undefined) return this.#stream(live, response);
     if (pathname === '/api/runs' && runs !== undefined)
       return sendJson(response, 200, await runs.list(searchParams.get('sweep') ?? undefined));

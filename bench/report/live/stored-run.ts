@@ -1,10 +1,11 @@
 // Reads a completed run from its folder for display on the page.
 
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { type PageRun, type RunSummary, toneOf } from '../../../charts/page/page-run.js';
 import { storedPageRun } from '../../../charts/stored-page-run.js';
+import { runIdsNewestFirst } from '../../../results/current-run.js';
 import { type HistogramWindow, readHistograms } from '../../../results/histogram-windows.js';
 import { readResults, readRun } from '../../../results/read-run.js';
 import type { Results } from '../../../results/schema.js';
@@ -45,15 +46,9 @@ const searchedMax = 200;
 
 /** Returns the latest run with this name other than `except`, without its heat map. */
 export async function readLastRun(runs: string, name: string, except: string): Promise<PageRun | undefined> {
-  const ids = (await readdir(runs).catch(() => [])).filter((id) => id !== 'current' && id !== except);
-  const started = ids.flatMap((id) => {
-    const file = join(runs, id, 'results.json');
-    const ms = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-    return ms === undefined ? [] : [{ folder: join(runs, id), file, ms }];
-  });
-  started.sort((a, b) => b.ms - a.ms);
-  for (const { folder, file } of started.slice(0, searchedMax)) {
-    const results = await readResults(file).catch(() => undefined);
+  const ids = runIdsNewestFirst(runs).filter((id) => id !== except);
+  for (const folder of ids.slice(0, searchedMax).map((id) => join(runs, id))) {
+    const results = await readResults(join(folder, 'results.json')).catch(() => undefined);
     if (results?.run.name !== name) continue;
     const run = await readPageRun(folder).catch(() => undefined);
     if (run !== undefined) return { ...run, heat: [], title: 'last run' };

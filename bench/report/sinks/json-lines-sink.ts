@@ -1,6 +1,8 @@
 // Writes one JSON line per window, and one at the end of the run, to a file or to standard output.
+
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
+import { prepareOutputFile } from '../../../platform/output-file.js';
 import type { Results } from '../../../results/schema.js';
 import type { Sink, SinkRun, WindowFigures } from './sink.js';
 
@@ -18,6 +20,7 @@ export class JsonLinesSink implements Sink {
     this.name = `jsonl:${file}`;
     this.#run = run;
     this.#isFile = file !== '-';
+    if (this.#isFile) prepareOutputFile('--sink', file);
     this.#stream = this.#isFile ? createWriteStream(file, { flags: 'a' }) : process.stdout;
     if (this.#isFile)
       this.#stream.on('error', (error) => {

@@ -77,9 +77,9 @@ test('a failed sink is reported once and counted, and does not disturb the other
   const folder = await mkdtemp(join(tmpdir(), 'rkv-sinks-'));
   try {
     const notes: string[] = [];
-    const file = join(folder, 'windows.jsonl');
+    const file = join(folder, 'new', 'windows.jsonl');
     const specs = [
-      { kind: 'jsonl', address: join(folder, 'nowhere', 'windows.jsonl') },
+      { kind: 'jsonl', address: folder },
       { kind: 'prometheus', address: occupied },
       { kind: 'jsonl', address: file },
     ] as const;
@@ -88,7 +88,7 @@ test('a failed sink is reported once and counted, and does not disturb the other
     await sinks.end(undefined);
     sinks.window(figures);
     const [missing, taken, whole] = sinks.outcomes();
-    expect(missing!.problem).toContain('ENOENT');
+    expect(missing!.problem).toContain('EISDIR');
     expect(taken).toMatchObject({
       windows: 0,
       failed: 1,
