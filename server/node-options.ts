@@ -58,6 +58,11 @@ export interface NodeLimits extends RequestLimits, ClientTimes {
    * needs that much memory in addition to the stored data.
    */
   readonly clientsBytesMax: number;
+  /**
+   * Maximum number of commands between MULTI and EXEC, which together may also have only `clientRequestBytesMax`. With 0,
+   * MULTI is rejected, because it is not atomic.
+   */
+  readonly multiCommandsMax: number;
   /** Maximum number of links from non-members, such as nodes that are joining or were removed. */
   readonly strangersMax: number;
   /** Maximum number of admin commands waiting for the cluster or for another member. */
@@ -90,6 +95,7 @@ export const nodeLimitsDefault: NodeLimits = {
   clientOutputBytesFlush: 256 * 1024,
   clientOutputBytesMax: 64 * 1024 * 1024,
   clientsBytesMax: 512 * 1024 * 1024,
+  multiCommandsMax: 0,
   strangersMax: 64,
   adminRequestsMax: 256,
   adminTimeoutMs: 10_000,
@@ -99,6 +105,9 @@ export const nodeLimitsDefault: NodeLimits = {
   keyBytesMax: 64 * 1024,
   valueBytesMax: 8 * 1024 * 1024,
 };
+
+/** The limits that `--non-atomic-multi` sets. */
+export const nonAtomicMultiLimits: Partial<NodeLimits> = { multiCommandsMax: 100_000 };
 
 export interface LinkTimes {
   /**

@@ -5,10 +5,11 @@ import { ExitCode } from '../../platform/exit-codes.js';
 import { exitText } from '../process/child-server.js';
 import { type LocalCluster, startLocalCluster } from '../process/local-cluster.js';
 import { ServerError } from '../server-error.js';
-import { dataFlags, dataOf, quorumFlags, type SettingsOf } from './server-flags.js';
+import { dataFlags, dataOf, multiFlags, quorumFlags, type SettingsOf } from './server-flags.js';
 import { untilSignal } from './until-signal.js';
 
-export interface ClusterArguments extends SettingsOf<typeof quorumFlags & typeof dataFlags> {
+export interface ClusterArguments
+  extends SettingsOf<typeof quorumFlags & typeof dataFlags & typeof multiFlags> {
   nodes: number;
   basePort: number;
   json: boolean;
@@ -32,6 +33,7 @@ export const clusterCommand: CommandModule<object, ClusterArguments> = {
         log: { type: 'boolean', default: false, describe: "print the servers' logs to standard error" },
         ...quorumFlags,
         ...dataFlags,
+        ...multiFlags,
       })
       .example('$0 cluster --nodes 3 --ring-size 16', "start the tutorial's cluster on ports 7001 to 7003")
       .example('$0 cluster --data-dir ./data', 'store data on disk, in ./data/node1, ./data/node2 and so on')
@@ -57,6 +59,7 @@ async function runCluster(args: ClusterArguments): Promise<void> {
     consistency,
     data: dataOf(args),
     vnode: args.vnode,
+    nonAtomicMulti: args.nonAtomicMulti,
     onLog: (_, line) => {
       if (args.log) process.stderr.write(`${line}\n`);
     },

@@ -11,6 +11,7 @@ import { parseJoinPlace } from '../admin/join.js';
 import type { Quorum } from '../coordinator/index.js';
 import type { JoinPlace, LogEvent } from '../environment.js';
 import { endOnErrorsOf, loadStorage, vnodeCommandsOf } from '../extensions/load-extension.js';
+import { nonAtomicMultiLimits } from '../node-options.js';
 import { checkedQuorum } from '../process/local-cluster.js';
 import { logLibraryOutput, logLines } from '../process/log.js';
 import type { DataOptions } from '../process/node-storage.js';
@@ -147,7 +148,7 @@ async function serve(
 /** Resolves with the number of members once the server is serving clients. */
 async function begin(
   server: RunningServer,
-  { name, host, clusterId, ringSize, consistency, join: joinTexts }: BoundSettings,
+  { name, host, clusterId, ringSize, consistency, nonAtomicMulti, join: joinTexts }: BoundSettings,
   { quorum, limits, handoffLimits, members: listed, join }: PreparedServer,
 ): Promise<number> {
   const { clientPort, linkPort, metricsPort } = server;
@@ -160,7 +161,7 @@ async function begin(
     ...(ringSize === undefined ? {} : { ringSize }),
     quorum,
     consistency,
-    limits: limits.node,
+    limits: { ...limits.node, ...(nonAtomicMulti && nonAtomicMultiLimits) },
     handoffLimits,
     members,
     join,

@@ -110,6 +110,15 @@ export const quorumFlags = {
   },
 } as const satisfies Record<string, Flag>;
 
+/** Shared by `rkv server` and `rkv cluster`. */
+export const multiFlags = {
+  'non-atomic-multi': {
+    ...toggle,
+    describe:
+      'accept MULTI and EXEC, which some clients send for every pipeline; the commands run in order, but not atomically',
+  },
+} as const satisfies Record<string, Flag>;
+
 const durabilities = ['sync', 'batch', 'os'] as const;
 const batchWindowMsMax = 60_000;
 
@@ -261,6 +270,7 @@ export const serverFlags = {
   },
   ...quorumFlags,
   ...dataFlags,
+  ...multiFlags,
   ...transferFlags,
   'log-level': { ...oneOf(logLevels), default: 'info', describe: 'lowest level to log to standard error' },
   'log-format': { ...oneOf(logFormats), default: 'json', describe: 'format of log lines' },

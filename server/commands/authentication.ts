@@ -92,6 +92,7 @@ export class AuthenticationCommands {
     logOut(client, this.#access);
     client.loggedOutSinceMs = this.#options.environment.nowMs();
     client.name = '';
+    client.multi = undefined;
     this.#options.tracking.end(client);
     client.replies.protocol = 2;
     replyNow(client, (writer) => writer.status('RESET'));

@@ -9,10 +9,11 @@
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../byte-range.js';
 import { immediateTicket, type ReplyReceiver, type RequestOutcome } from '../coordinator/index.js';
-import type { Access, ClientPort, Environment, LogEvent } from '../environment.js';
-import type { ClientTimes, NodeLimits } from '../node-options.js';
+import type { Access, ClientPort, Environment } from '../environment.js';
+import type { NodeLimits } from '../node-options.js';
 import {
   type CommandLimits,
+  CommandReader,
   commandLimitsDefault,
   type ReplyWriter,
   readCommand,
@@ -21,9 +22,11 @@ import {
 } from '../protocol/index.js';
 import { logOut } from './authentication.js';
 import { ClientSession, refuse } from './client-session.js';
+import { ClientWatch } from './client-watch.js';
 import { tooLargeText } from './command-arguments.js';
 import type { CommandRunner } from './command-runner.js';
 import { writeInvalidations } from './key-tracking.js';
+import { refuseAndAbort } from './multi-queue.js';
 import {
   existence,
   failureText,
@@ -55,6 +58,8 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   #holdsWrites = false;
   readonly #watch: ClientWatch;
   readonly #commandLimits: CommandLimits;
+  /** Parses the commands that MULTI has queued, one at a time. */
+  readonly #queuedReader: CommandReader;
   #pausedTotal = 0;
   #protocolErrorsTotal = 0;
   #notReadingTotal = 0;
@@ -69,6 +74,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     const { limits, environment } = options;
     this.#watch = new ClientWatch(limits, environment.nowMs(), (event) => environment.log(event));
     this.#commandLimits = { ...commandLimitsDefault, commandBytesMax: limits.clientRequestBytesMax };
+    this.#queuedReader = new CommandReader(this.#commandLimits);
   }
 
   tick(nowMs: number): void {
@@ -258,6 +264,10 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
       if (hasLeft(client)) continue;
       if (client.work?.() === true) this.#markDirty(client);
       this.#send(client);
+      if (client.multi?.state === 'running' && this.#runQueued(client)) {
+        this.#send(client);
+        this.#markDirty(client);
+      }
       if (client.isPaused && !client.isEnding && this.#mayReadOn(client)) this.#readOn(client);
     }
   }
@@ -290,7 +300,10 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     for (;;) {
       const found = reader.next();
       if (found === readTooLong) {
-        refuse(client, tooLargeText('value', reader.tooLongBytes, this.#options.limits.valueBytesMax));
+        refuseAndAbort(
+          client,
+          tooLargeText('value', reader.tooLongBytes, this.#options.limits.valueBytesMax),
+        );
         continue;
       }
       if (found !== readCommand) {
@@ -312,14 +325,58 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
       if (replies.output.length >= clientOutputBytesFlush) this.#send(client);
       const isBehind =
         replies.outstanding >= clientRepliesMax || replies.longReplies > 0 || this.#awaitsMuch(client);
-      if (client.isExclusive || isBehind || client.port.queuedBytes > 0) {
+      if (
+        client.isExclusive ||
+        client.multi?.state === 'running' ||
+        isBehind ||
+        client.port.queuedBytes > 0
+      ) {
         this.#pause(client);
         break;
       }
     }
     this.#reading = undefined;
-    if (client.work !== undefined) this.#markDirty(client);
+    if (client.work !== undefined || client.multi?.state === 'running') this.#markDirty(client);
     return hasRun;
+  }
+
+  /**
+   * Continues an EXEC. Each command starts when the previous one has its reply, so that they take effect in order. The
+   * client stays paused until the last one has finished. Returns false if it could do nothing.
+   */
+  #runQueued(client: ClientSession): boolean {
+    const { replies, port } = client;
+    const multi = client.multi!;
+    const first = multi.started;
+    while (replies.outstanding === 0 && !client.isExclusive && !client.isEnding && port.queuedBytes === 0) {
+      const command = multi.commands[multi.started];
+      if (command === undefined) {
+        client.multi = undefined;
+        return true;
+      }
+      if (!this.#runOne(client, command)) break;
+      const isFull = replies.output.length >= this.#options.limits.clientOutputBytesFlush;
+      if (++multi.started === first + queuedSliceMax || isFull) break;
+    }
+    return multi.started > first;
+  }
+
+  /** Returns false if the command is a write that has to wait. */
+  #runOne(client: ClientSession, command: Buffer): boolean {
+    const { commands } = this.#options;
+    const own = client.reader;
+    const reader = this.#queuedReader;
+    client.reader = reader;
+    reader.beginChunk(command, 0, command.length);
+    assert(reader.next() === readCommand, 'a queued command is complete');
+    const isHeld = !this.#isDraining && this.#holdsWrites && commands.isWrite(client);
+    if (this.#isDraining) refuse(client, drainingText);
+    else if (!isHeld) commands.run(client);
+    // This moves past the command, so that `endChunk` keeps nothing.
+    reader.next();
+    reader.endChunk();
+    client.reader = own;
+    return !isHeld;
   }
 
   /** Handles malformed input: the client gets an error after its other replies, and is disconnected. */
@@ -351,8 +408,9 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   }
 
   #mayReadOn(client: ClientSession): boolean {
-    const { replies, port, isExclusive } = client;
-    if (isExclusive || replies.longReplies > 0 || this.#awaitsMuch(client)) return false;
+    const { replies, port, isExclusive, multi } = client;
+    if (isExclusive || multi?.state === 'running' || replies.longReplies > 0 || this.#awaitsMuch(client))
+      return false;
     return replies.outstanding <= this.#options.limits.clientRepliesMax / 2 && port.queuedBytes === 0;
   }
 
@@ -370,7 +428,8 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     const { replies, port } = client;
     const { output } = replies;
     if (client.isClosed) return;
-    if (client.invalidations !== undefined) writeInvalidations(client);
+    // An invalidation must not end up among the elements of EXEC's reply.
+    if (client.invalidations !== undefined && client.multi?.state !== 'running') writeInvalidations(client);
     if (replies.hasPiece && port.queuedBytes === 0) replies.writePiece();
     const bytes = output.take();
     if (bytes !== undefined) {
@@ -389,7 +448,10 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     } else if (replies.hasPiece && queuedBytes === 0) {
       this.#markDirty(client);
     }
-    this.#countHeld(client, client.reader.heldBytes + replies.waitingBytes + queuedBytes);
+    this.#countHeld(
+      client,
+      client.reader.heldBytes + (client.multi?.bytes ?? 0) + replies.waitingBytes + queuedBytes,
+    );
   }
 
   /**
@@ -429,69 +491,6 @@ function hasLeft({ isClosed, port }: ClientSession): boolean {
 }
 
 const drainingText = 'UNAVAILABLE this node is shutting down; nothing was done.';
+/** EXEC lets other clients run after this many commands. */
+const queuedSliceMax = 512;
 const nothing = Buffer.alloc(0);
-
-/** How often clients are checked for timeouts. */
-const checkMs = 250;
-
-type Lateness = 'request-not-whole' | 'not-logged-in' | 'idle';
-
-/**
- * Disconnects clients that take too long to send a request or to log in, or that are idle for too long. It
- * uses the time of the last tick, to avoid reading the clock on every request.
- */
-class ClientWatch {
-  readonly #times: ClientTimes;
-  readonly #log: (event: LogEvent) => void;
-  readonly #closed: Record<Lateness, number> = { 'request-not-whole': 0, 'not-logged-in': 0, idle: 0 };
-  #nowMs: number;
-  #checkAtMs = 0;
-
-  constructor(times: ClientTimes, nowMs: number, log: (event: LogEvent) => void) {
-    this.#times = times;
-    this.#nowMs = nowMs;
-    this.#log = log;
-  }
-
-  /** Called when a client has sent data. `hasRun` is true if the data completed at least one request. */
-  received(client: ClientSession, hasRun: boolean): void {
-    client.receivedMs = this.#nowMs;
-    if (!client.reader.isWaiting || client.isPaused) client.partialSinceMs = 0;
-    else if (hasRun || client.partialSinceMs === 0) client.partialSinceMs = this.#nowMs;
-  }
-
-  tick(nowMs: number, clients: Iterable<ClientSession>): void {
-    this.#nowMs = nowMs;
-    if (nowMs < this.#checkAtMs) return;
-    this.#checkAtMs = nowMs + checkMs;
-    for (const client of clients) {
-      const reason = this.#lateness(client);
-      if (reason === undefined) continue;
-      this.#closed[reason]++;
-      client.isCutOff = true;
-      const from = client.port.address ?? '';
-      this.#log({ level: 'warn', event: 'client-too-slow', client: client.id, from, reason });
-      client.port.destroy();
-    }
-  }
-
-  counters(): readonly (readonly [string, number])[] {
-    return [
-      ['clients_slow_total', this.#closed['request-not-whole']],
-      ['clients_not_logged_in_total', this.#closed['not-logged-in']],
-      ['clients_idle_total', this.#closed.idle],
-    ];
-  }
-
-  #lateness(client: ClientSession): Lateness | undefined {
-    const { clientRequestMs, clientLoginMs, clientIdleMs } = this.#times;
-    const nowMs = this.#nowMs;
-    // A client cannot time out while it is paused or waiting for this node.
-    if (client.isExclusive || client.isPaused || client.isCutOff) return undefined;
-    if (client.rights === 0 && nowMs - client.loggedOutSinceMs > clientLoginMs) return 'not-logged-in';
-    if (client.partialSinceMs > 0 && nowMs - client.partialSinceMs > clientRequestMs)
-      return 'request-not-whole';
-    const isIdle = clientIdleMs > 0 && client.replies.outstanding === 0;
-    return isIdle && nowMs - client.receivedMs > clientIdleMs ? 'idle' : undefined;
-  }
-}

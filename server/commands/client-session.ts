@@ -36,10 +36,23 @@ interface Invalidations {
   brokenRedirect: number;
 }
 
+/** The commands that a client has sent since MULTI. */
+interface MultiQueue {
+  /** A queue is `aborted` once a command was rejected, and `running` after EXEC. */
+  state: 'queuing' | 'aborted' | 'running';
+  /** Each is a whole request in RESP. */
+  readonly commands: Buffer[];
+  /** How many of them EXEC has started. */
+  started: number;
+  bytes: number;
+}
+
 export class ClientSession {
   readonly id: number;
   readonly port: ClientPort;
-  readonly reader: CommandReader;
+  /** Holds the current command. While EXEC runs a queued command, this is the reader of that command. */
+  reader: CommandReader;
+  multi: MultiQueue | undefined;
   readonly replies = new ReplyQueue();
   /** The logged-in user and their permissions, as a mask of `right` bits that is 0 before login. */
   user = defaultUser;

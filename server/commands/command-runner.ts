@@ -4,13 +4,14 @@
  * of this folder.
  */
 import assert from 'node:assert/strict';
+import type { NodeLimits } from '../node-options.js';
 import type { ServedRing } from '../peers/served-ring.js';
 import { type CommandReader, unknownWord, WordTable } from '../protocol/index.js';
 import type { VnodeCommands } from '../vnode/index.js';
 import { notLoggedInText, notPermittedText, right } from './access.js';
 import { type AdminCommandsOptions, adminCommands } from './admin-commands.js';
 import { AuthenticationCommands, type AuthenticationCommandsOptions } from './authentication.js';
-import { type ClientSession, refuse } from './client-session.js';
+import type { ClientSession } from './client-session.js';
 import { argument, hasArity, wrongArityText } from './command-arguments.js';
 import { type CommandHandler, type CommandHandlers, commandSpecs, rightsNeeded } from './command-specs.js';
 import { CommandStatistics } from './command-statistics.js';
@@ -21,6 +22,7 @@ import { KeyCommands, type KeyCommandsOptions } from './key-commands.js';
 import { KeySpaceCommands, type KeySpaceCommandsOptions } from './key-space-commands.js';
 import { beginTrackedCommand, KeyTracking, type KeyTrackingOptions } from './key-tracking.js';
 import { KeyUpdates, type KeyUpdatesOptions } from './key-updates.js';
+import { isQueuing, queueCommand, refuseAndAbort, runMultiCommand } from './multi-queue.js';
 import { reasonForRefusal } from './refused-commands.js';
 import { SetCommands } from './set-commands.js';
 import { valueCommands } from './value-commands.js';
@@ -43,6 +45,7 @@ export class CommandRunner {
   /** Sends cache invalidations to clients. */
   readonly tracking: KeyTracking;
   readonly #served: Pick<ServedRing, 'closedBecause'>;
+  readonly #limits: NodeLimits;
   readonly #vnodeCommands: VnodeCommandRunner;
   readonly #statistics: CommandStatistics;
   /** Indexed by command number. */
@@ -51,6 +54,7 @@ export class CommandRunner {
 
   constructor(options: CommandRunnerOptions) {
     this.#served = options.served;
+    this.#limits = options.limits;
     const specs = [...commandSpecs, ...vnodeCommandSpecs(options.vnodeCommands)];
     const statistics = new CommandStatistics(specs);
     this.#statistics = statistics;
@@ -105,13 +109,19 @@ export class CommandRunner {
       // connection, so that a web page cannot run commands by putting them in the request.
       if (httpWords.find(reader.buffer, reader.starts[0]!, reader.ends[0]!) !== unknownWord)
         client.isEnding = true;
-      else if (!this.#vnodeCommands.run(client)) refuse(client, unknownCommandText(reader));
+      else if (isQueuing(client) && this.#vnodeCommands.has(client)) queueCommand(client, this.#limits);
+      else if (!this.#vnodeCommands.run(client) && !runMultiCommand(client, this.#limits))
+        refuseAndAbort(client, unknownCommandText(reader));
       return;
     }
     const refusal = this.#refusalOf(client, number);
     if (refusal !== undefined) {
       this.#statistics.rejected[number]!++;
-      refuse(client, refusal);
+      refuseAndAbort(client, refusal);
+      return;
+    }
+    if (isQueuing(client) && !neverQueued.includes(commandSpecs[number]!.name)) {
+      queueCommand(client, this.#limits);
       return;
     }
     this.#statistics.calls[number]!++;
@@ -133,6 +143,7 @@ export class CommandRunner {
 
 const names = new WordTable(commandSpecs.map((spec) => spec.name));
 const clientCommand = commandSpecs.findIndex(({ name }) => name === 'client');
+const neverQueued = ['quit', 'reset'];
 const httpWords = new WordTable(['post', 'host:']);
 const neededRights = Uint8Array.from(commandSpecs, rightsNeeded);
 const arities = Int8Array.from(commandSpecs, (spec) => spec.arity);

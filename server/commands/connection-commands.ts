@@ -247,7 +247,7 @@ function clientLine(client: ClientSession, view: NodeView, asker: ClientSession)
     ['sub', 0],
     ['psub', 0],
     ['ssub', 0],
-    ['multi', -1],
+    ['multi', client.multi?.commands.length ?? -1],
     ['qbuf', reader.carriedBytes],
     ['oll', replies.outstanding],
     ['omem', port.queuedBytes],

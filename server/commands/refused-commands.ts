@@ -9,9 +9,10 @@ const reasons: readonly (readonly [names: string, reason: string])[] = [
     'rkv does not support scripts, because their keys may be on different nodes. Use another store for locks that are released by a script',
   ],
   [
-    'multi exec discard watch unwatch',
-    'rkv does not support transactions, because their keys may be on different nodes. Turn them off in the client and use a pipeline',
+    'multi exec discard',
+    'rkv does not support transactions, because their keys may be on different nodes. Turn them off in the client, or start the server with --non-atomic-multi to run them as plain pipelines',
   ],
+  ['watch unwatch', 'rkv does not support transactions, because their keys may be on different nodes'],
   [
     'msetnx msetex rename renamenx copy lcs',
     'rkv does not support commands that combine keys, because the keys may be on different nodes',

@@ -56,6 +56,11 @@ export class VnodeCommandRunner {
     return command !== undefined && command.isReadOnly !== true;
   }
 
+  /** Whether the client's current command is a custom command. */
+  has({ reader }: ClientSession): boolean {
+    return this.#find(reader) !== undefined;
+  }
+
   /** Runs or rejects the client's current command. Returns false if it is not a custom command. */
   run(client: ClientSession): boolean {
     const { reader } = client;

@@ -17,7 +17,7 @@ const run = promisify(execFile);
 
 let cluster: ServerModule.LocalCluster;
 beforeAll(async () => {
-  cluster = await server.startLocalCluster({ nodes: 3, ringSize: 16 });
+  cluster = await server.startLocalCluster({ nodes: 3, ringSize: 16, nonAtomicMulti: true });
 });
 afterAll(() => cluster?.stop());
 const portOf = (index: number) => cluster.members[index]!.clientPort;
@@ -101,6 +101,8 @@ interface Cache {
   get(key: string): Promise<unknown>;
   getMany(keys: readonly string[]): Promise<unknown[]>;
   has(key: string): Promise<boolean>;
+  hasMany(keys: readonly string[]): Promise<boolean[]>;
+  deleteMany(keys: readonly string[]): Promise<boolean>;
   delete(key: string): Promise<boolean>;
   clear(): Promise<void>;
   on(event: 'error', listener: (error: Error) => void): void;
@@ -109,7 +111,7 @@ interface Cache {
 const keyv = await installed<{ createKeyv(url: string, options?: object): Cache }>('@keyv/redis');
 
 describe.skipIf(keyv === undefined)('keyv (skipped where @keyv/redis is not installed)', () => {
-  it('caches, and gets a clear error for transactions', async () => {
+  it('caches single keys and batches', async () => {
     const errors: string[] = [];
     const caches = [0, 1].map((index) =>
       keyv!.createKeyv(`redis://127.0.0.1:${portOf(index)}`, { namespace: 'cache' }),
@@ -124,9 +126,11 @@ describe.skipIf(keyv === undefined)('keyv (skipped where @keyv/redis is not inst
     expect([await other.has('a'), await other.delete('a'), await one.has('a')]).toEqual([true, true, false]);
     await other.clear();
     expect(await one.get('b')).toBeUndefined();
+    await one.setMany(['c', 'd'].map((key, value) => ({ key, value })));
+    expect(await other.getMany(['c', 'd'])).toEqual([0, 1]);
+    await other.deleteMany(['c']);
+    expect(await one.hasMany(['c', 'd'])).toEqual([false, true]);
     expect(errors).toEqual([]);
-    await one.setMany([{ key: 'c', value: 1 }]).catch((error: Error) => errors.push(error.message));
-    expect(errors.join()).toContain('rkv does not support transactions');
   });
 });
 
@@ -159,6 +163,25 @@ describe.skipIf(phpMissing)('PHP (skipped if php-redis is not installed)', () =>
 });
 
 const python = '/usr/bin/python3';
+const redisPyMissing = spawnSync(python, ['-c', 'import redis']).status !== 0;
+
+describe.skipIf(redisPyMissing)('redis-py (skipped if python3-redis is not installed)', () => {
+  it('runs a default pipeline, and cannot WATCH', async () => {
+    const script = `
+import redis
+client = redis.Redis(port=${portOf(0)}, host="127.0.0.1", socket_timeout=30)
+large = b"x" * 3_000_000
+print(client.pipeline().set("py", 1).incr("py").expire("py", 60).get("py").execute())
+assert client.pipeline().set("py", large).mget("py", "py").delete("py").execute() == [True, [large, large], 1]
+try: client.pipeline().watch("py")
+except redis.ResponseError as error: print(error)
+`;
+    expect((await run(python, ['-c', script])).stdout).toMatch(
+      /^\[True, 2, True, b'2'\]\nunknown command 'WATCH'/,
+    );
+  });
+});
+
 const cachelibMissing = spawnSync(python, ['-c', 'import cachelib, redis']).status !== 0;
 
 describe.skipIf(cachelibMissing)('cachelib (skipped if python3-cachelib is not installed)', () => {

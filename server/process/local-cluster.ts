@@ -11,6 +11,7 @@ import {
   quorumDefault,
   quorumProblem,
 } from '../coordinator/index.js';
+import { nonAtomicMultiLimits } from '../node-options.js';
 import { checkedRingSize } from '../ring/index.js';
 import { clusterSecretOf, freshSecretText } from '../security/cluster-secret.js';
 import { definiteError } from '../server-error.js';
@@ -54,6 +55,8 @@ export interface LocalClusterOptions {
   readonly data?: DataOptions | undefined;
   /** Path of a module with custom commands. */
   readonly vnode?: string | undefined;
+  /** Accepts MULTI and EXEC, and runs their commands in order, but not atomically. */
+  readonly nonAtomicMulti?: boolean | undefined;
   /** How long to wait for all servers to become ready. */
   readonly readyTimeoutMs?: number;
   /**
@@ -301,7 +304,15 @@ class RunningLocalCluster implements LocalCluster {
     members: readonly ServerMember[],
     readyTimeoutMs = this.#readyTimeoutMs,
   ): void {
-    child.send({ kind: 'members', clusterId, ...this.#settings, members: [...members], readyTimeoutMs });
+    const multi = this.#options.nonAtomicMulti === true && { limits: nonAtomicMultiLimits };
+    child.send({
+      kind: 'members',
+      clusterId,
+      ...this.#settings,
+      ...multi,
+      members: [...members],
+      readyTimeoutMs,
+    });
   }
 
   #watch(child: ChildServer, index: number): void {
