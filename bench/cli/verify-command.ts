@@ -15,7 +15,7 @@ export const verifyCommand: CommandModule<object, { file: string; json: boolean 
       .positional('file', {
         type: 'string',
         demandOption: true,
-        describe: 'JSON Lines with the fields process, type, f and value, and optionally key and time',
+        describe: "Jepsen's history.edn, or JSON Lines with the same fields: process, type, f and value",
       })
       .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
       .example('$0 bench verify history.jsonl', 'exit code 0 if linearizable, 4 if not, 5 if inconclusive'),

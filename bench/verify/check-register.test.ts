@@ -96,7 +96,9 @@ describe('the register check', () => {
 
   test('returns unknown at its limit rather than guessing', () => {
     const crowd = Array.from({ length: 30 }, (_, i) => write(i % 29, 0, 100));
-    expect(checkRegister([...crowd, read(99, 101, 102)], 10_000)).toEqual({ verdict: 'unknown' });
+    expect(checkRegister([...crowd, read(1, 101, 102), read(2, 103, 104)], 10_000)).toEqual({
+      verdict: 'unknown',
+    });
   });
 
   test('searches a long history without recursion', () => {

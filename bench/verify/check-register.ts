@@ -1,5 +1,5 @@
 // Decides whether one register's history is linearizable. If no value is written twice, the much faster
-// algorithms of `--verify` apply. Any other history requires the search in search-order.ts.
+// algorithms of `--verify` apply. Any other history requires the search in search-order.ts, unless it has an obvious violation.
 import { CasChains } from './cas-chains.js';
 import { checkCas } from './check-cas.js';
 import {
@@ -11,6 +11,7 @@ import {
   kindRead,
   sawNothing,
 } from './history.js';
+import { firstImpossibleRead } from './impossible-read.js';
 import { KeyWrites } from './key-writes.js';
 import { firstUnplaceable } from './linearize.js';
 import { type Linearizability, type RegisterOperation, searchOrder, searchStepsMax } from './search-order.js';
@@ -32,7 +33,10 @@ export function checkRegister<Value>(
   const sorted = history
     .filter((one) => one.kind === 'write' || one.kind === 'cas' || one.return < Infinity)
     .sort((a, b) => a.call - b.call);
-  if (!loadUnique(sorted)) return searchOrder(sorted, stepsMax);
+  if (!loadUnique(sorted)) {
+    const operation = firstImpossibleRead(sorted);
+    return operation === undefined ? searchOrder(sorted, stepsMax) : { verdict: 'invalid', operation };
+  }
   let impossible: number | undefined;
   writes.load(operations, (at) => {
     impossible ??= at;

@@ -293,7 +293,7 @@ class KeyDeletes {
  * Counts the leading entries that match, by binary search. All matching entries must come before all other
  * entries.
  */
-function countUpTo<Entry>(entries: readonly Entry[], matches: (entry: Entry) => boolean): number {
+export function countUpTo<Entry>(entries: readonly Entry[], matches: (entry: Entry) => boolean): number {
   let [low, high] = [0, entries.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { RkvError } from '../../../platform/rkv-error.js';
-import { HistoryParser, lineLengthMax, type ParsedHistory } from './history-parser.js';
+import { eventLengthMax } from './history-events.js';
+import { HistoryParser, type ParsedHistory } from './history-parser.js';
 import { judgeHistory } from './judge-history.js';
 
 const seeded = { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 300) };
@@ -66,10 +67,36 @@ describe('the verdict', () => {
     );
   });
 
+  test('suggests that a first read may have seen an initial value', () => {
+    expect(judged(done('read', 0)).reason).toContain('if that is the initial value');
+  });
+
   test('is inconclusive when the search reaches its limit', () => {
     const crowd = (type: string) => Array.from({ length: 30 }, (_, i) => event(i, type, 'write', i % 29));
-    const history = parse([...crowd('invoke'), ...crowd('ok'), ...done('read', 99)].join('\n'));
-    expect(judgeHistory(history, 1000).check.outcome).toBe('inconclusive');
+    const outcomeAfter = (...more: string[][]) =>
+      judgeHistory(parse([...crowd('invoke'), ...crowd('ok'), ...more.flat()].join('\n')), 1000).check
+        .outcome;
+    expect(outcomeAfter(done('read', 1), done('read', 2))).toBe('inconclusive');
+    // These need no search.
+    expect(outcomeAfter(done('read', 99))).toBe('failed');
+    expect(outcomeAfter(done('cas', [99, 1]))).toBe('failed');
+    expect(outcomeAfter(done('read', null))).toBe('failed');
+    expect(outcomeAfter(done('write', 1), done('read', 2))).toBe('failed');
+  });
+
+  test('follows the order of the lines if times are slightly out of order', () => {
+    const write = [event(0, 'invoke', 'write', 1, { time: 0 }), event(0, 'ok', 'write', 1, { time: 100 })];
+    expect(judged(write, done('read', 1, 'ok', { time: 95 })).outcome).toBe('passed');
+    expect(judged(write, done('read', null, 'ok', { time: 95 })).reason).toContain('goes back by up to 5');
+  });
+
+  test('tells [key, value] pairs from values that have two elements', () => {
+    const writes = [done('write', ['a', 1]), done('write', ['b', 2])];
+    const read = (given: unknown) => [event(0, 'invoke', 'read', given), event(0, 'ok', 'read', ['a', 1])];
+    expect(judged(...writes, read(['a', null])).reason).toContain('3 operations on 2 keys');
+    expect(judged(...writes, read(null)).outcome).toBe('failed');
+    expect(judged(...writes, done('cas', ['a', [1, 3]]), read(['a', null])).outcome).toBe('failed');
+    expect(() => judged(read(['a', null]), done('write', 1))).toThrow('line 3: "value" must be [key, value]');
   });
 });
 
@@ -80,7 +107,6 @@ describe('the parser', () => {
     [
       ['{"process":0,"ty', 'one complete JSON object'],
       ['[{"process":0}]', 'found an array'],
-      ['{:process 0}', 'EDN'],
       [event(null, 'ok', 'write', 1), '"process" must be'],
       [event(0, 'done', 'write', 1), '"type" must be'],
       [event(1, 'invoke', 'incr', 1), '"f" must be'],
@@ -106,7 +132,7 @@ describe('the parser', () => {
   });
 
   test('rejects input beyond its limits before the input ends', () => {
-    expect(() => new HistoryParser('h').push('x'.repeat(lineLengthMax + 2))).toThrow('longer than');
+    expect(() => new HistoryParser('h').push('x'.repeat(eventLengthMax + 2))).toThrow('longer than');
     const reads = `${done('read', null).join('\n')}\n`.repeat(3);
     expect(() => new HistoryParser('h', 2).push(reads)).toThrow('line 5: the history has more than 2');
   });

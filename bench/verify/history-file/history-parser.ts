@@ -1,11 +1,18 @@
-// Parses a history in JSON Lines, one event per line, into the operations of each key. Line numbers serve as
-// the call and return times of operations. See docs/reference/history-format.md.
+// Parses a history in JSON Lines or EDN into the operations of each key. The positions of events in the file serve as the
+// call and return times of operations. See docs/reference/history-format.md.
 import { createHash } from 'node:crypto';
 import { RkvError } from '../../../platform/rkv-error.js';
 import { oneLine } from '../../../results/format.js';
 import type { RegisterOperation } from '../index.js';
+import { EdnEvents } from './edn-events.js';
+import { eventLengthMax, type Fields } from './history-events.js';
+import { JsonEvents } from './json-events.js';
+import { KeyValuePairs } from './key-value-pairs.js';
 
-export const lineLengthMax = 1_000_000;
+/** Times may go back by this share of the history's duration. More suggests that several logs were concatenated. */
+const disorderMax = 0.1;
+/** A position is the event's line, plus this for each earlier event on the same line. */
+const positionStep = 2 ** -24;
 const operationsMaxDefault = 5_000_000;
 const depthMax = 32;
 /** Longer texts are kept as a digest, so that memory does not depend on the size of the values. */
@@ -24,9 +31,9 @@ export interface ParsedHistory {
   readonly incomplete: string | undefined;
   /** A violation that the run which wrote the history found, and that its operations may not show. */
   readonly violation: string | undefined;
+  /** The largest step back of `time`, in the file's unit. */
+  readonly disorder: number;
 }
-
-type Fields = Partial<Record<'process' | 'type' | 'f' | 'value' | 'key' | 'time' | 'mismatch', unknown>>;
 
 interface Invocation extends Omit<RegisterOperation<Token>, 'return'> {
   readonly key: Token;
@@ -43,10 +50,20 @@ export class HistoryParser {
   readonly #largeValues = new Map<string, Token>();
   readonly #notes: { incomplete?: string; violation?: string } = {};
   #hasKeys: boolean | undefined;
-  #unfinishedLine = '';
+  readonly #pairs = new KeyValuePairs({
+    add: (event, line) => this.#addEvent(event, line),
+    reject: (problem, line) => this.#reject(problem, line),
+  });
+  #events: EdnEvents | JsonEvents | undefined;
+  /** The beginning of the file, until it shows the format. */
+  #start = '';
+  #position = 0;
   #line = 0;
   #invoked = 0;
-  #time = -Infinity;
+  readonly #times: { earliest: number; latest: number; back?: { from: number; to: number; line: number } } = {
+    earliest: Infinity,
+    latest: -Infinity,
+  };
 
   /** `name` is the file's name in error messages. */
   constructor(name: string, operationsMax = operationsMaxDefault) {
@@ -54,32 +71,42 @@ export class HistoryParser {
     this.#operationsMax = operationsMax;
   }
 
-  /** Takes the next piece of the text, which may end anywhere. Throws an RkvError at the first malformed line. */
+  /** Takes the next piece of the text, which may end anywhere. Throws an RkvError at the first malformed event. */
   push(text: string): void {
-    // A final carriage return is held back, because a line feed may follow it.
-    const lines = (this.#unfinishedLine + text).split(/\r?\n|\r(?!$)/);
-    this.#unfinishedLine = lines.pop()!;
-    for (const line of lines) this.#parseLine(line);
-    if (this.#unfinishedLine.length > lineLengthMax + 1) this.#parseLine(this.#unfinishedLine);
+    if (this.#events !== undefined) this.#events.push(text);
+    else {
+      this.#start += text;
+      if (/[^\s[{]/.test(text) || this.#start.length > eventLengthMax) this.#chooseFormat();
+    }
   }
 
   /** An operation that is still in flight has an unknown outcome. */
   end(): ParsedHistory {
-    this.#parseLine(this.#unfinishedLine);
+    (this.#events ?? this.#chooseFormat()).end();
+    this.#pairs.release();
+    const { earliest, latest, back } = this.#times;
+    if (back !== undefined && back.from - back.to > disorderMax * (latest - earliest))
+      this.#reject(`"time" goes back from ${back.from} to ${back.to}; sort the events by time`, back.line);
     for (const invocation of this.#inFlight.values()) this.#add(invocation, invocation.value, Infinity);
-    return { keys: this.#keys, incomplete: this.#notes.incomplete, violation: this.#notes.violation };
+    const { incomplete, violation } = this.#notes;
+    return {
+      keys: this.#keys,
+      incomplete,
+      violation,
+      disorder: back === undefined ? 0 : back.from - back.to,
+    };
   }
 
-  #parseLine(untrimmed: string): void {
-    this.#line++;
-    if (untrimmed.length > lineLengthMax)
-      this.#reject(
-        `the line is longer than ${lineLengthMax.toLocaleString('en-US')} characters; write one event per line`,
-      );
-    // Trimming also removes byte order marks, which concatenated files have in the middle.
-    const line = untrimmed.trim();
-    if (line === '') return;
-    const event = this.#objectOf(line);
+  /** After any opening brackets, EDN continues with a keyword, a tag, a comment or a list. */
+  #chooseFormat(): EdnEvents | JsonEvents {
+    this.#events = new (/^[\s[{]*[:#;(]/.test(this.#start) ? EdnEvents : JsonEvents)(this.#pairs);
+    this.#events.push(this.#start);
+    this.#start = '';
+    return this.#events;
+  }
+
+  #addEvent(event: Fields, line: number): void {
+    this.#line = line;
     const { process } = event;
     if (process === 'nemesis' || process === ':nemesis') {
       if (event.f === 'incomplete' || event.f === 'violation')
@@ -94,21 +121,9 @@ export class HistoryParser {
     const type = this.#choice('type', event.type, types);
     const kind = this.#choice('f', event.f, functions);
     this.#checkTime(event.time);
+    this.#position = Math.max(line, this.#position + positionStep);
     if (type === 'invoke') this.#invoke(event, kind);
     else this.#complete(event, kind, type);
-  }
-
-  #objectOf(line: string): Fields {
-    if (/^\[?\{\s*:/.test(line))
-      this.#reject('this is EDN; convert it to JSON Lines, with one JSON object per line');
-    if (line.startsWith('['))
-      this.#reject(`expected one JSON object per line, found an array; convert it with jq -c '.[]'`);
-    try {
-      if (line.startsWith('{')) return JSON.parse(line);
-    } catch {
-      // The message below quotes the line, which helps more than the parser's position.
-    }
-    return this.#reject(`expected one complete JSON object per line, found ${oneLine(line, 80)}`);
   }
 
   /** Accepts a leading colon, which some converters keep from Jepsen's keywords. */
@@ -120,23 +135,23 @@ export class HistoryParser {
     );
   }
 
-  /**
-   * Rejects timestamps that go backwards. The checker orders events by line, so its verdict would be
-   * meaningless if the timestamps contradicted that order.
-   */
+  /** Notes the largest step back in time. The order of the events decides, and `end` rejects times that are far from it. */
   #checkTime(time: unknown): void {
     if (time === undefined || time === null) return;
     if (typeof time !== 'number') this.#reject(`"time" must be a number, found ${shown(time)}`);
-    if (time < this.#time)
-      this.#reject(`"time" goes back from ${this.#time} to ${time}; sort the events by time`);
-    this.#time = time;
+    const times = this.#times;
+    const { latest, back } = times;
+    if (latest - time > (back === undefined ? 0 : back.from - back.to))
+      times.back = { from: latest, to: time, line: this.#line };
+    times.earliest = Math.min(times.earliest, time);
+    times.latest = Math.max(latest, time);
   }
 
   #invoke(event: Fields, kind: (typeof functions)[number]): void {
     const earlier = this.#inFlight.get(event.process);
     if (earlier !== undefined)
       this.#reject(
-        `process ${shown(event.process)} still has the operation of line ${earlier.call} in flight; give concurrent operations different processes`,
+        `process ${shown(event.process)} still has the operation of ${placeOf(earlier.call)} in flight; give concurrent operations different processes`,
       );
     if (++this.#invoked > this.#operationsMax)
       this.#reject(
@@ -147,9 +162,11 @@ export class HistoryParser {
     if (this.#hasKeys !== (key !== undefined))
       this.#reject('only some operations have a "key"; give one to all or to none');
     if (kind === 'read' && key === undefined && Array.isArray(event.value) && event.value.length === 2)
-      this.#reject('the value of this read looks like [key, value]; move the key to the field "key"');
+      this.#reject(
+        'the value of this read looks like [key, value], unlike the earlier values; use pairs in all events or in none',
+      );
     const [expected, value] = kind === 'read' ? [] : this.#argumentsOf(kind, event.value);
-    this.#inFlight.set(event.process, { kind, key, expected, value, call: this.#line });
+    this.#inFlight.set(event.process, { kind, key, expected, value, call: this.#position });
   }
 
   #complete(event: Fields, kind: (typeof functions)[number], type: 'ok' | 'fail' | 'info'): void {
@@ -160,12 +177,12 @@ export class HistoryParser {
       );
     this.#inFlight.delete(event.process);
     const mismatch = (field: string): never =>
-      this.#reject(`"${field}" differs from that of the invocation on line ${invocation.call}`);
+      this.#reject(`"${field}" differs from that of the invocation on ${placeOf(invocation.call)}`);
     if (kind !== invocation.kind) mismatch('f');
     if ((this.#tokenOf(event.key) ?? invocation.key) !== invocation.key) mismatch('key');
     if (type === 'info') this.#add(invocation, invocation.value, Infinity);
     if (type === 'fail' && kind === 'cas' && event.mismatch === true)
-      this.#add({ ...invocation, kind: 'mismatch' }, invocation.value, this.#line);
+      this.#add({ ...invocation, kind: 'mismatch' }, invocation.value, this.#position);
     if (type !== 'ok') return;
     if (kind === 'read' && event.value === undefined)
       this.#reject('this read has no "value"; use null if it found nothing');
@@ -173,7 +190,7 @@ export class HistoryParser {
       const [expected, value] = this.#argumentsOf(kind, event.value);
       if (expected !== invocation.expected || value !== invocation.value) mismatch('value');
     }
-    this.#add(invocation, kind === 'read' ? this.#tokenOf(event.value) : invocation.value, this.#line);
+    this.#add(invocation, kind === 'read' ? this.#tokenOf(event.value) : invocation.value, this.#position);
   }
 
   #argumentsOf(kind: 'write' | 'cas', value: unknown): [expected: Token, value: Token] {
@@ -217,9 +234,17 @@ export class HistoryParser {
     return Object.fromEntries(fields.map(([name, one]) => [name, this.#canonical(one, depth + 1)]));
   }
 
-  #reject(problem: string): never {
-    throw new RkvError(`${this.#name}, line ${this.#line}: ${problem}`);
+  #reject(problem: string, line = this.#line): never {
+    throw new RkvError(`${this.#name}, line ${line}: ${problem}`);
   }
+}
+
+/** Describes the call or return time of an operation as a place in the file. */
+export function placeOf(position: number): string {
+  const line = Math.floor(position);
+  return position === line
+    ? `line ${line}`
+    : `line ${line}, operation event ${(position - line) / positionStep + 1}`;
 }
 
 export function tokenText(token: Token): string {

@@ -8,7 +8,7 @@ import {
   stepsPerOperation,
   undecidedKeysMax,
 } from '../index.js';
-import { type ParsedHistory, type Token, tokenText } from './history-parser.js';
+import { type ParsedHistory, placeOf, type Token, tokenText } from './history-parser.js';
 
 export interface JudgedHistory {
   readonly check: Check;
@@ -17,7 +17,7 @@ export interface JudgedHistory {
 }
 
 export function judgeHistory(
-  { keys, incomplete, violation }: ParsedHistory,
+  { keys, incomplete, violation, disorder }: ParsedHistory,
   stepsMax = searchStepsMax,
 ): JudgedHistory {
   const invalid: { key: Token; operation: RegisterOperation<Token> }[] = [];
@@ -36,7 +36,10 @@ export function judgeHistory(
   }
   const violations = invalid
     .sort((a, b) => a.operation.return - b.operation.return)
-    .map(({ key, operation }) => `no order of the operations${onKey(key)} explains ${describe(operation)}`);
+    .map(
+      ({ key, operation }) =>
+        `no order of the operations${onKey(key)} explains ${describe(operation)}${initialValueHint(operation, keys.get(key)!)}`,
+    );
   const result = (outcome: Check['outcome'], reason: string): JudgedHistory => ({
     check: { kind: 'guarantee', name: 'linearizable', required: true, outcome, reason },
     violations,
@@ -44,10 +47,12 @@ export function judgeHistory(
   const ofKeys = (count: number): string =>
     `${count.toLocaleString('en-US')} of ${counted(keys.size, 'key')}`;
   const open = undecided.length > 0 ? `, ${undecided.length.toLocaleString('en-US')} undecided` : '';
+  const caveat =
+    disorder > 0 ? `; the order of the file was used, although "time" goes back by up to ${disorder}` : '';
   if (invalid.length > 0)
     return result(
       'failed',
-      `${violations[0]}${keys.size > 1 ? ` (${ofKeys(invalid.length)} failed${open})` : ''}`,
+      `${violations[0]}${keys.size > 1 ? ` (${ofKeys(invalid.length)} failed${open})` : ''}${caveat}`,
     );
   if (violation !== undefined)
     return result('failed', `the run that wrote the history reports: ${violation}`);
@@ -68,6 +73,16 @@ export function judgeHistory(
   );
 }
 
+/** Some tests start from a value such as 0, which a history does not record. */
+function initialValueHint(
+  read: RegisterOperation<Token>,
+  history: readonly RegisterOperation<Token>[],
+): string {
+  const isFirst =
+    read.kind === 'read' && history.every((one) => one.kind === 'mismatch' || one.return >= read.call);
+  return isFirst ? '; if that is the initial value, add a write of it before the first event' : '';
+}
+
 function showsValue({ kind, value, expected, return: returned }: RegisterOperation<Token>): boolean {
   return kind === 'read'
     ? value !== undefined
@@ -80,5 +95,5 @@ function onKey(key: Token): string {
 
 function describe({ kind, value, expected, call, return: returned }: RegisterOperation<Token>): string {
   const what = kind === 'cas' || kind === 'mismatch' ? `from ${tokenText(expected)} to` : 'of';
-  return `the ${kind === 'mismatch' ? 'failed cas' : kind} ${what} ${tokenText(value)} on line ${returned} (invoked on line ${call})`;
+  return `the ${kind === 'mismatch' ? 'failed cas' : kind} ${what} ${tokenText(value)} on ${placeOf(returned)} (invoked on ${placeOf(call)})`;
 }
