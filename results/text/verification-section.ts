@@ -24,6 +24,7 @@ export function verificationSection({ verification }: Results): Section {
         ['Keys checked', sampledOneIn === 1 ? 'all' : `one in ${formatCount(sampledOneIn)}`],
         ['Keys undecided', undecidedKeys > 0 ? formatCount(undecidedKeys) : undefined],
         ['Final reads', audit.skipped ?? readBack],
+        ['Write-once keys', verification.writeOnce && writeOnceText(verification.writeOnce)],
       ]),
       ...proofs.map(({ kind, key, sentence }) => ({
         note: `First ${oneLine(kind)} violation, on key ${oneLine(key, 60)}: ${oneLine(sentence)}`,
@@ -32,6 +33,12 @@ export function verificationSection({ verification }: Results): Section {
       { ...counts, isDetail: true },
     ],
   };
+}
+
+function writeOnceText({ acknowledged, lost, problem }: NonNullable<Verification['writeOnce']>): string {
+  const counts =
+    acknowledged === 0 ? 'none' : `${formatCount(acknowledged)} acknowledged, ${formatCount(lost)} lost`;
+  return problem === undefined ? counts : `${counts} (${oneLine(problem)})`;
 }
 
 function historyText({ keys, reads, writes, staleness }: Verification): string {
