@@ -9,7 +9,7 @@ import { redactUrlsIn } from '../bench/config/store-url.js';
 import { ExitCode } from '../platform/exit-codes.js';
 import { handleHangUps } from '../platform/hang-up.js';
 import { RkvError } from '../platform/rkv-error.js';
-import { postponeMemoryReducer, withSmallYoungGeneration } from '../platform/v8-flags.js';
+import { withSmallYoungGeneration } from '../platform/v8-flags.js';
 import { coloursFor } from '../results/text/colours.js';
 import { type CommandLoaders, commandGroups } from './command-groups.js';
 import { describeUnknown } from './unknown-arguments.js';
@@ -29,7 +29,6 @@ class UsageError extends RkvError {
 }
 
 const verb = process.argv[2] ?? '';
-if (verb === 'bench' || verb === 'agent') postponeMemoryReducer();
 // A server gives SIGHUP its own meaning.
 handleHangUps({ ownsSignal: ['bench', 'agent', 'charts', 'ui'].includes(verb) });
 const commands = await withSmallYoungGeneration(loadCommands);

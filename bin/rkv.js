@@ -5,6 +5,9 @@ import { existsSync } from 'node:fs';
 const main = new URL('../dist/bin/main.js', import.meta.url);
 
 if (existsSync(main)) {
+  // This must precede the other imports, because V8 schedules the collections as soon as its heap grows.
+  const { postponeMemoryReducer } = await import(new URL('../platform/v8-flags.js', main).href);
+  if (['bench', 'agent'].includes(process.argv[2] ?? '')) postponeMemoryReducer();
   await import(main.href);
 } else {
   console.error('rkv: The sources are not compiled. Run "npm ci" or "npm run build" in the rkv folder.');

@@ -7,12 +7,16 @@ import { setFlagsFromString } from 'node:v8';
  */
 export const serverV8Flags: readonly string[] = ['--no-memory-reducer'];
 
+const v8Version = Number.parseFloat(process.versions.v8);
+
 /**
- * Postpones the garbage collections that V8 runs in an idle process, in effect indefinitely. A running
- * process can change their delay, but cannot disable them.
+ * Prevents the full garbage collections that V8 runs in a process that seems idle. A running process cannot
+ * disable them. On Node.js 20, it can postpone them before its heap first grows. Later versions have already
+ * scheduled them during startup, but can limit their number.
  */
 export function postponeMemoryReducer(): void {
   setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${2 ** 30}`);
+  if (v8Version >= 12) setFlagsFromString('--memory-reducer-gc-count=0');
 }
 
 /**
@@ -33,7 +37,7 @@ export async function withSmallYoungGeneration<T>(load: () => Promise<T>): Promi
  * threshold counts executed bytes of bytecode. Later versions count calls.
  */
 const optimizationThreshold =
-  Number.parseFloat(process.versions.v8) < 11.5
+  v8Version < 11.5
     ? { flag: '--interrupt-budget', standard: 66 * 1024 }
     : { flag: '--invocation-count-for-turbofan', standard: 3000 };
 

@@ -2,12 +2,14 @@
 //
 // Other work on the machine only adds latency, so this test asserts lower bounds, which hold on any machine.
 // `npm run perf -- stall` checks that the percentiles are not too high either.
+import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { resultsSchema } from '../../results/schema.js';
-import { startRkv, until, withFolder } from '../testing/run-rkv.js';
+import { rkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../testing/stores.js';
 
 test.skipIf(redisMissing)('a stall counts against every operation that was due during it', async () => {
@@ -73,5 +75,17 @@ test.concurrent('a driver that blocks its thread is not mistaken for a pause of 
     const { stdout } = await startRkv(['bench', 'run', ...load, '--no-charts', '--json', '--results', folder])
       .ended;
     expect(resultsSchema.parse(JSON.parse(stdout)).total.responseTimeMs!.p95).toBeGreaterThan(800);
+  });
+});
+
+test.concurrent('V8 does not schedule the collections that it runs in an idle process', async () => {
+  await withFolder(async (folder) => {
+    const trace = process.versions.v8.startsWith('11.') ? '--trace-gc-verbose' : '--trace-memory-reducer';
+    // V8 first considers them after 8 s.
+    const load = ['--driver', 'null', '--rate', '10', '--no-busy-poll', '--duration', '9s'];
+    const flags = [trace, rkv, 'bench', 'run', ...load, '--no-charts', '--results', folder];
+    const { stdout } = await promisify(execFile)(process.execPath, flags);
+    expect(stdout).toContain('Benchmark finished');
+    expect(stdout).not.toMatch(/Memory reducer: (waiting|started)/);
   });
 });

@@ -14,6 +14,7 @@ import {
 } from './generator-figures.js';
 import { httpFigures } from './http-figures.js';
 import { handoffRate, joinLatency, joinThroughput, joinToSettled } from './join-figures.js';
+import { latencyFloorFigures } from './latency-floor-figures.js';
 import { openLoopFigures } from './open-loop-figures.js';
 import { failureWindow, hintsDrained, memoryRestarts } from './outage-figures.js';
 import { pageFigures } from './page-figures.js';
@@ -49,6 +50,7 @@ export const figures: readonly Figure[] = [
   hintsDrained,
   memoryRestarts,
   ...scheduleFigures,
+  ...latencyFloorFigures,
   ...openLoopFigures,
   simulationSpeed,
   ...comparisonFigures,

@@ -18,10 +18,11 @@ const memcachedFifty: Figure = {
   target: { kind: 'at most', value: 1.31 },
   unit: '',
   async prepare(options) {
-    const missing = missingProgram('memcached', '-V');
-    if (missing !== undefined) throw new CannotMeasureError(missing);
-    const redis = await startRedis();
     const memcached = await startMemcached();
+    const redis = await startRedis().catch(async (error: unknown) => {
+      await memcached.stop();
+      throw error;
+    });
     const cpuUsPerOp = async (driver: string, port: number) => {
       const flags = [
         '--driver',
@@ -92,14 +93,16 @@ async function wrkCpuUsPerOp(url: string, options: FigureOptions): Promise<numbe
   return (cpuSeconds * 1e6) / requests;
 }
 
-async function startMemcached(): Promise<TestStore> {
+export async function startMemcached(): Promise<TestStore> {
+  const missing = missingProgram('memcached', '-V');
+  if (missing !== undefined) throw new CannotMeasureError(missing);
   const port = await freePort();
   const user = process.getuid?.() === 0 ? ['-u', 'nobody'] : [];
   return startStore(port, 'memcached', ['-p', `${port}`, '-l', '127.0.0.1', '-U', '0', ...user]);
 }
 
 /** Starts a server that returns the same value for every path. Its CPU time is not measured. */
-async function startHttpServer(): Promise<TestStore> {
+export async function startHttpServer(): Promise<TestStore> {
   const port = await freePort();
   const script = `
     const value = Buffer.alloc(${valueBytes}, 'v');

@@ -8,11 +8,11 @@ import type { SearchReport } from '../../experiments/search/run-search.js';
 import { runArrivals } from '../../workload/schedule/arrivals.js';
 import { rkv, withFolder } from '../run-rkv.js';
 import { freePort, startStore } from '../stores.js';
-import type { BareClientReport } from './bare-client.js';
 import { CannotMeasureError, type Figure, type FigureOptions } from './figure.js';
 import { durationOf } from './generator-figures.js';
+import { bareClient, redisGet } from './latency-floor-figures.js';
 import { rkvBench, run } from './programs.js';
-import { endAll, startMembers, startRedis } from './servers.js';
+import { endAll, startMembers } from './servers.js';
 
 const serviceMs = 2;
 const rate = 400;
@@ -26,55 +26,32 @@ async function startQueue() {
   return { port, load: [...load, '--workers', '200', '--arrival', 'poisson'], close: () => store.stop() };
 }
 
-async function bareClient(
-  port: number,
-  perSecond: number,
-  { isQuick }: FigureOptions,
-): Promise<BareClientReport> {
-  const program = fileURLToPath(new URL('./bare-client.js', import.meta.url));
-  const given = [program, `${port}`, `${perSecond}`, isQuick ? '1' : '10'];
-  return JSON.parse((await run(process.execPath, given, { timeout: 60_000 })).stdout);
-}
-
 const queue: Figure = {
   id: 'queue',
   title:
     'one queue, 2 ms service time, 400 Poisson arrivals/s: measured mean response time / theoretical mean',
-  target: { kind: 'at most', value: 1.09 },
+  target: { kind: 'at most', value: 1.03 },
   unit: '',
   prepare: async (options) => {
     const { port, load, close } = await startQueue();
     return {
       once: async () => {
-        const results = await rkvBench([...load, '--rate', `${rate}`, '--duration', durationOf(options, 30)]);
+        const results = await rkvBench([...load, '--rate', `${rate}`, '--duration', durationOf(options, 15)]);
         const measuredMs = results.total.responseTimeMs?.mean ?? 0;
-        const { scheduleLagMs: lag, cpuUsPerOp, gcPauses } = results.generator;
+        const { scheduleLagMs: lag, gcPauses } = results.generator;
         const expectedMs = meanResponseMs(results, rate);
-        const transitMs = (await bareClient(port, rate / 2, options)).meanMs - serviceMs;
-        const detail = `${measuredMs.toFixed(2)} to ${expectedMs.toFixed(2)} ms; a bare client's round trip adds ${transitMs.toFixed(2)} ms; schedule lag p99 ${lag?.p99.toFixed(2)} ms, ${cpuUsPerOp.toFixed(0)} µs CPU per operation, ${gcPauses?.count} garbage collections`;
+        const bare = await bareClient({
+          port,
+          rate: rate / 2,
+          warmUpSeconds: 0,
+          seconds: 2,
+          request: redisGet,
+        });
+        const transitMs = bare.mean - serviceMs;
+        const detail = `${measuredMs.toFixed(2)} to ${expectedMs.toFixed(2)} ms; a bare client's round trip adds ${transitMs.toFixed(2)} ms; schedule lag p99 ${lag?.p99.toFixed(2)} ms, ${gcPauses?.count} garbage collections`;
         return { value: measuredMs / expectedMs, detail };
       },
       close,
-    };
-  },
-};
-
-const waitingCost: Figure = {
-  id: 'open-loop-cpu',
-  title: 'redis driver, 400/s offered for 30 s: CPU time of the load generator per operation',
-  target: { kind: 'at most', value: 400 },
-  unit: 'µs',
-  prepare: async (options) => {
-    const redis = await startRedis();
-    const load = ['--driver', 'redis', '--endpoint', `127.0.0.1:${redis.port}`, '--rate', `${rate}`];
-    return {
-      once: async () => {
-        const { generator } = await rkvBench([...load, '--duration', durationOf(options, 30)]);
-        const bare = await bareClient(redis.port, rate, options);
-        const detail = `${generator.cpuUsPerOp.toFixed(0)} µs, a bare client ${bare.cpuUsPerOp.toFixed(0)} µs; ${generator.cpuCores?.toFixed(3)} cores, ${generator.gcPauses?.count} garbage collections`;
-        return { value: generator.cpuUsPerOp, detail };
-      },
-      close: () => redis.close(),
     };
   },
 };
@@ -194,4 +171,4 @@ const firstNumber: Figure = {
   }),
 };
 
-export const openLoopFigures: readonly Figure[] = [queue, waitingCost, search, openBesideClosed, firstNumber];
+export const openLoopFigures: readonly Figure[] = [queue, search, openBesideClosed, firstNumber];

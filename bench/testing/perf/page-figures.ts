@@ -39,7 +39,7 @@ const reader: Figure = {
 async function watchedRun(duration: string, isRead: boolean): Promise<number> {
   let cpuUsPerOp = 0;
   await withFolder(async (folder) => {
-    const load = ['--driver', 'null', '--rate', '20000', '--duration', duration];
+    const load = ['--driver', 'null', '--rate', '20000', '--no-busy-poll', '--duration', duration];
     const started = startRkv(['bench', 'run', '--ui', '--no-charts', '--results', folder, ...load]);
     const address = await until('the page', () => /Live page: (\S+)/.exec(started.output().stderr)?.[1]);
     const request = isRead
