@@ -39,6 +39,7 @@ export function driverConformance(name: string, driver: Driver, options: Conform
     title: string,
     needs: readonly string[],
     body: (run: Run, cas: Cas) => Promise<void>,
+    settings = options.settings,
   ): void => {
     const has = (one: string): boolean =>
       one === 'cas' || one === 'incr'
@@ -47,7 +48,7 @@ export function driverConformance(name: string, driver: Driver, options: Conform
     if (!needs.every(has)) return;
     const reason = options.skip === undefined ? '' : ` (skipped: ${options.skip})`;
     test.skipIf(options.skip !== undefined)(`${name} ${title}${reason}`, async () => {
-      const { run, cas, close } = await openDriver(driver, options.endpoints?.() ?? [], options.settings);
+      const { run, cas, close } = await openDriver(driver, options.endpoints?.() ?? [], settings);
       try {
         await body(run, cas);
       } finally {
@@ -94,15 +95,24 @@ export function driverConformance(name: string, driver: Driver, options: Conform
   check('writes with cas only if the key is unchanged', ['cas', 'put', 'delete'], checkCas);
   check('counts from 0 with incr', ['incr', 'delete'], checkIncr);
 
-  check('has an outcome for each operation that it lists', [], async (run) => {
-    for (const operation of operations) {
-      const { kind } = await run(operation, 900_002, Buffer.from('1'));
-      expect({ operation, kind }).toEqual({
-        operation,
-        kind: expect.stringMatching(/^(ok|missing|failed|silent)$/),
-      });
-    }
-  });
+  const scanIndex = driver.scanIndexKey;
+  const withIndex = { ...options.settings, ...(scanIndex !== undefined && { scanIndex }) };
+  check(
+    'has an outcome for each operation that it lists',
+    [],
+    (run) => checkEach(run, operations),
+    withIndex,
+  );
+}
+
+async function checkEach(run: Run, operations: readonly string[]): Promise<void> {
+  for (const operation of operations) {
+    const { kind } = await run(operation, 900_002, Buffer.from('1'));
+    expect({ operation, kind }).toEqual({
+      operation,
+      kind: expect.stringMatching(/^(ok|missing|failed|silent)$/),
+    });
+  }
 }
 
 async function checkCas(run: Run, cas: Cas): Promise<void> {

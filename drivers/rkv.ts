@@ -21,6 +21,7 @@ import {
   routeOf,
 } from '../server/client/index.js';
 import { readSettings } from './key-value.js';
+import { followCursors } from './redis/follow-cursors.js';
 import { openKeyScan } from './redis/key-scan.js';
 import type { ServerAccess } from './redis/resp/ask-server.js';
 import type { RespConnection } from './redis/resp/connection.js';
@@ -56,7 +57,8 @@ export const rkvDriver: Driver = defineDriver({
   },
   async openTicketed(context) {
     const access = await accessOf(context.options);
-    return openSession(context, await fetchFirstRing(context.options.endpoints, access), access);
+    const ring = await fetchFirstRing(context.options.endpoints, access);
+    return followCursors(context, (inner) => openSession(inner, ring, access));
   },
 });
 

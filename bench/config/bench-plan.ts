@@ -31,6 +31,7 @@ import {
   waitProblems,
 } from './plan-operations.js';
 import { readPreload } from './plan-preload.js';
+import { withScanIndex } from './plan-scan-index.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfStore, type PlannedStore } from './plan-store.js';
 import { type PlannedVerification, planVerification, verificationProblems } from './plan-verification.js';
@@ -176,6 +177,7 @@ export function resolveStorePlan(
     driverOptions: mergedOptions(driver, address.settings, readDriverOptions(settings, driver, problems)),
     ...givenSettings(settings),
   };
+  plan.driverOptions = withScanIndex(plan, driver);
   plan.preload = readPreload(settings, plan, driver, problems);
   for (const path of ['setup', 'teardown'] as const) {
     const commands = readCommands(path, settings, driver, problems);

@@ -179,6 +179,11 @@ export interface Driver {
    * `--ttl` is rejected.
    */
   readonly ttlLimits?: { readonly stepMs: number; readonly maxMs?: number };
+  /**
+   * Set this if `scan` needs an index that the driver's puts maintain. If the load has `scan`, the setting `scanIndex`
+   * is this key after the key prefix, in the preload too.
+   */
+  readonly scanIndexKey?: string;
   /** Set this to false if the driver never reports the values it reads. `--verify` is then rejected. */
   readonly handsOverReads?: boolean;
   /** Set this if all data is lost when the sessions close, which rules out preloading. */
@@ -337,6 +342,8 @@ export interface ByteSlots {
   readonly buffers: Buffer[];
   readonly start: Int32Array;
   readonly end: Int32Array;
+  /** Marks the placeholder `{cursor}`, whose bytes the driver supplies. */
+  readonly isCursor?: boolean;
 }
 
 /**

@@ -44,8 +44,8 @@ describe('YCSB', () => {
   });
 
   test('e is rejected where there is no scan, and every one where nothing can be loaded', () => {
-    expect(() => resolveBenchPlan(redisDriver, workloadConfig('ycsb-e'))).toThrow(
-      /driver "redis" has no operation "scan"/,
+    expect(() => resolveBenchPlan(memoryDriver, workloadConfig('ycsb-e'))).toThrow(
+      /driver "memory" has no operation "scan"/,
     );
     expect(() => resolveBenchPlan(memoryDriver, workloadConfig('ycsb-a'))).toThrow(/loses all records/);
   });

@@ -56,7 +56,10 @@ export class CommandFields {
       drawsOf.set(
         name,
         (command?.fields ?? []).map((field) => {
-          const slots = newSlots(contexts.length + 1);
+          const slots = {
+            ...newSlots(contexts.length + 1),
+            ...(field.kind === 'cursor' && { isCursor: true }),
+          };
           this.slots.push(slots);
           return drawOf(field, slots, contexts);
         }),

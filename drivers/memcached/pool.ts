@@ -7,6 +7,7 @@ import {
   ticketMissing,
 } from '../../bench/config/driver.js';
 import { placeOf } from '../wire/connect-errors.js';
+import { forwardingContext } from '../wire/forwarding.js';
 import { wordHasher } from '../wire/request-builder.js';
 import { connectionsPerNode } from '../wire/session.js';
 import { ketamaRing } from './ketama.js';
@@ -149,20 +150,8 @@ class PoolSession implements TicketedSession {
   /** Returns the context for the session of one server, which reports its part of each operation to the pool. */
   #contextOf(server: number): TicketedContext {
     const context = this.#context;
-    const { options, workers, operations, keys, values, slots, keyIntegers, observe } = context;
     return {
-      options,
-      workers,
-      operations,
-      keys,
-      values,
-      slots,
-      keyIntegers,
-      observe,
-      arrived: () => context.arrived(),
-      settled: () => context.settled(),
-      resent: (ticket) => context.resent?.(ticket),
-      lookedUp: (ticket, lookups, misses) => context.lookedUp?.(ticket, lookups, misses),
+      ...forwardingContext(context),
       complete: (ticket, result) => this.#complete(server, ticket, result),
       failure: (code, definite, example) => {
         const failure = context.failure(code, definite, example);

@@ -1,4 +1,4 @@
-// The redis driver: GET, SET, DEL, cas, incr and custom commands on any RESP server. It detects a Redis Cluster
+// The redis driver: GET, SET, DEL, cas, incr, scan and custom commands on any RESP server. It detects a Redis Cluster
 // automatically, and follows Sentinels if it is given the name of their master. A null reply to GET counts as
 // `missing`. An error reply is a failure whose code is its first word; error-effects.ts decides whether it is
 // definite.
@@ -8,6 +8,8 @@ import {
   type DriverOptions,
   defineDriver,
   type StoreMaintenance,
+  type TicketedContext,
+  type TicketedSession,
 } from '../../bench/config/driver.js';
 import { readSettings } from '../key-value.js';
 import { unmeasuredOptions } from '../unmeasured.js';
@@ -17,6 +19,8 @@ import { connectionCount } from '../wire/session.js';
 import { findCluster } from './cluster/find-cluster.js';
 import { UnreachableMasterError } from './cluster/nodes.js';
 import { openClusterSession } from './cluster/session.js';
+import { followCursors } from './follow-cursors.js';
+import { openIndexedSession } from './indexed-session.js';
 import { openKeyScan, supportsScan, together } from './key-scan.js';
 import { addressMapSetting, type GroupAccess } from './resp/address-map.js';
 import { isDefiniteRedisError } from './resp/error-effects.js';
@@ -34,47 +38,26 @@ const redisSettings = loginSettings.extend({
     .extend({ master: z.string().min(1) })
     .optional(),
   addressMap: addressMapSetting.optional(),
+  /** The sorted set that lists the keys. rkv sets this if the load has `scan`. */
+  scanIndex: z.string().min(1).optional(),
 });
 
 export const redisDriver = defineDriver({
   name: 'redis',
   description: 'GET, SET and DEL on Redis, Redis Cluster or any RESP server',
-  operations: respOperations,
+  operations: [...respOperations, 'scan'],
   atomicOperations: ['cas', 'incr'],
   defaultEndpoint: '127.0.0.1:6379',
   logsIn: true,
   takesCommands: true,
   takesConnectionCount: true,
   ttlLimits: { stepMs: 1 },
+  scanIndexKey: 'rkv:scan-index',
   async openTicketed(context) {
-    const { endpoints } = context.options;
-    const { database, readFrom, sentinel, ...access } = await settingsOf(context.options);
-    const readsFromReplicas = readFrom === 'replicas' && context.options.authoritativeReads !== true;
-    const common = { driver: 'redis', context, ...access, database, isDefinite: isDefiniteRedisError };
-    if (sentinel !== undefined) return openSentinelSession({ ...common, sentinel, readsFromReplicas });
-    const cluster = await findCluster(endpoints, access);
-    if (cluster !== undefined) {
-      const session = await openClusterSession({ ...common, ...cluster, readsFromReplicas }).catch(
-        (error) => {
-          // A single-master cluster behind a tunnel announces an unreachable address, but can still be used
-          // as a standalone server.
-          const isOne = cluster.shards.length === 1 && error instanceof UnreachableMasterError;
-          if (!isOne || readsFromReplicas) throw error;
-        },
-      );
-      if (session !== undefined) return session;
-    }
-    if (readsFromReplicas)
-      throw new Error(
-        `readFrom: replicas needs a Redis Cluster or Sentinel, and ${placeOf(endpoints[0]!)} is not a cluster node; pass the replica's address with --endpoint`,
-      );
-    const count = connectionCount(context);
-    return openRespSession({
-      ...common,
-      // Workers are assigned to endpoints round-robin, as in basho_bench.
-      endpoints: Array.from({ length: count }, (_, i) => endpoints[i % endpoints.length]!),
-      route: (ticket) => ticket % count,
-    });
+    const { scanIndex } = readSettings('redis', redisSettings, context.options);
+    return followCursors(context, (inner) =>
+      scanIndex === undefined ? openSession(inner) : openIndexedSession(inner, scanIndex, openSession),
+    );
   },
   async openMaintenance(given) {
     const options = unmeasuredOptions(given);
@@ -87,6 +70,35 @@ export const redisDriver = defineDriver({
     );
   },
 });
+
+async function openSession(context: TicketedContext): Promise<TicketedSession> {
+  const { endpoints } = context.options;
+  const { database, readFrom, sentinel, ...access } = await settingsOf(context.options);
+  const readsFromReplicas = readFrom === 'replicas' && context.options.authoritativeReads !== true;
+  const common = { driver: 'redis', context, ...access, database, isDefinite: isDefiniteRedisError };
+  if (sentinel !== undefined) return openSentinelSession({ ...common, sentinel, readsFromReplicas });
+  const cluster = await findCluster(endpoints, access);
+  if (cluster !== undefined) {
+    const session = await openClusterSession({ ...common, ...cluster, readsFromReplicas }).catch((error) => {
+      // A single-master cluster behind a tunnel announces an unreachable address, but can still be used
+      // as a standalone server.
+      const isOne = cluster.shards.length === 1 && error instanceof UnreachableMasterError;
+      if (!isOne || readsFromReplicas) throw error;
+    });
+    if (session !== undefined) return session;
+  }
+  if (readsFromReplicas)
+    throw new Error(
+      `readFrom: replicas needs a Redis Cluster or Sentinel, and ${placeOf(endpoints[0]!)} is not a cluster node; pass the replica's address with --endpoint`,
+    );
+  const count = connectionCount(context);
+  return openRespSession({
+    ...common,
+    // Workers are assigned to endpoints round-robin, as in basho_bench.
+    endpoints: Array.from({ length: count }, (_, i) => endpoints[i % endpoints.length]!),
+    route: (ticket) => ticket % count,
+  });
+}
 
 interface Masters {
   /** Each function opens a session with one master. */

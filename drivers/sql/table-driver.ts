@@ -5,9 +5,9 @@ import { type Driver, type DriverOptions, defineDriver } from '../../bench/confi
 import type { SqlDialect } from '../../bench/workload/custom-commands/sql-text.js';
 import { scanLength } from '../key-value.js';
 import { unmeasuredOptions } from '../unmeasured.js';
+import { scanLengths } from '../wire/scan-lengths.js';
 import type { Connect, SqlEndpoint } from './client.js';
 import { connectToPrimary } from './connect-to-primary.js';
-import { scanLengths } from './scan-lengths.js';
 import { openSqlSession } from './session.js';
 import { type AtomicStatements, type SqlTemplate, statementsOf } from './statement.js';
 import { ensureTable, type TableQueries, tableMaintenance } from './table-maintenance.js';

@@ -48,6 +48,7 @@ export function operationsSection(results: Results): Section {
       ...own.flatMap(lookupNotes),
       ...missNotes(results),
       ...retryNotes(total),
+      ...indexNotes(config),
       ...(config.mode === 'rate'
         ? [{ ...service, title: 'Service times (from sending the request)', isDetail: true }]
         : []),
@@ -136,6 +137,11 @@ function lookupNotes({ name, lookups, lookupMisses }: Named): Note[] {
       note: `${name}: ${formatCount(lookupMisses)} of ${counted(lookups, 'key')} not found (${percent(lookupMisses / lookups)})`,
     },
   ];
+}
+
+function indexNotes({ driverOptions }: Results['config']): Note[] {
+  if (driverOptions?.scanIndex === undefined) return [];
+  return [{ note: 'Writes take two commands, for the index; a scan takes one more for each record' }];
 }
 
 function retryNotes({ retried = 0 }: OperationStatistics): Note[] {

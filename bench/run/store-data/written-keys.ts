@@ -57,6 +57,8 @@ function describeLoadWrites(plan: BenchPlan, place: string): string | undefined 
     if (names === undefined) sent.add(shownCommand(command!));
     else for (const name of names) keys.add(describeKeys(keyGenerator ?? plan.keyGenerator, keyPrefix, name));
   }
+  const { scanIndex } = plan.driverOptions;
+  if (isSure && scanIndex !== undefined) keys.add(`the index ${scanIndex}`);
   const commands = [...sent].join(', ');
   if (keys.size === 0) return commands === '' ? undefined : `This run sends ${commands} to ${place}.`;
   const also = commands === '' ? '' : `, and sends ${commands}`;

@@ -27,7 +27,7 @@ export type CommandField = {
   /** The name in `{aid=int:1:100000}`. A later `{aid}` reuses the generated value. */
   readonly name?: string;
 } & (
-  | { readonly kind: 'worker' | 'now' }
+  | { readonly kind: 'worker' | 'now' | 'cursor' }
   | { readonly kind: 'keys'; readonly spec: GeneratorSpec; readonly from: number }
   | { readonly kind: 'values'; readonly spec: GeneratorSpec }
 );
@@ -65,8 +65,23 @@ export function parseCommand(given: WrittenCommand, syntax: CommandSyntax = 'wor
     throw new Error(`the command is empty; write for example ${examples[syntax]}`);
   if (commands.flat().length > wordsMax)
     throw new Error(`the command has more than ${wordsMax} words; split it into several operations`);
+  checkCursor(commands, fields);
   const isQuery = isSqlDialect(syntax) && commands.every(([parts]) => isSqlQuery(parts!.join(''), syntax));
   return isQuery ? { commands, fields, isQuery } : { commands, fields };
+}
+
+function checkCursor(
+  [words = [], ...others]: readonly StoreCommand[],
+  fields: readonly CommandField[],
+): void {
+  const slots = fields.flatMap(({ kind }, at) => (kind === 'cursor' ? [firstFieldSlot + at] : []));
+  if (slots.length === 0) return;
+  const name = words[0]!.join('').toUpperCase();
+  const word = /^[HSZ]?SCAN$/.test(name) ? words[name === 'SCAN' ? 1 : 2] : undefined;
+  if (others.length > 0 || slots.length > 1 || word?.length !== 1 || word[0] !== slots[0])
+    throw new Error(
+      '{cursor} must be the cursor of a single SCAN, HSCAN, SSCAN or ZSCAN; write for example HSCAN {key} {cursor} COUNT 100',
+    );
 }
 
 const examples: Readonly<Record<CommandSyntax, string>> = {
@@ -129,7 +144,7 @@ function partsOfPiece({ isCode, text }: SqlPiece, fields: CommandField[]): Comma
 function isField(name: string, fields: readonly CommandField[]): boolean {
   try {
     slotOf(name, [...fields]);
-    return true;
+    return name !== 'cursor';
   } catch {
     return false;
   }
@@ -217,7 +232,7 @@ function slotOf(text: string, fields: CommandField[]): number {
 }
 
 function fieldOf(text: string): CommandField {
-  if (text === 'worker' || text === 'now') return { kind: text };
+  if (text === 'worker' || text === 'now' || text === 'cursor') return { kind: text };
   const [, from, to] = /^int:(\d{1,15}):(\d{1,15})$/.exec(text) ?? [];
   if (Number(to) < Number(from))
     throw new Error(`the range in {${text}} is reversed; write {int:${to}:${from}}`);
