@@ -9,6 +9,8 @@ const unboundedNumber = z.number().nullable();
 
 export const comparisonReportSchema = z.object({
   design: z.enum(['pairs', 'groups', 'single']),
+  /** Set if the runs of each pair took turns in slices. */
+  slices: z.object({ sliceMs: z.number() }).optional(),
   confidence: z.number(),
   baseline: z.object({ label: z.string(), runs: z.number().int() }),
   sides: z.array(
@@ -27,6 +29,9 @@ export const comparisonReportSchema = z.object({
           effect: unboundedNumber,
           interval: z.object({ low: unboundedNumber, high: unboundedNumber }),
           finding: z.enum(['better', 'worse', 'no difference seen', 'unknown']),
+          outcome: outcomeSchema.optional(),
+          /** False if the metric is only reported. */
+          isGated: z.boolean().optional(),
         }),
       ),
     }),

@@ -3,7 +3,7 @@
 
 import { needProxy } from '../faults/planned-fault.js';
 import type { RemoteAgents } from '../load/agents/index.js';
-import { localHost } from '../load/load-threads.js';
+import { type LoadHost, localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
 import { storeDataLines } from '../report/terminal/console-report.js';
 import { checkOwnNetwork } from '../stores/own-network-problems.js';
@@ -20,7 +20,15 @@ import type { OverwritePause } from './store-data/overwrite-pause.js';
 import { StoreData } from './store-data/store-data.js';
 import { warmUpServers } from './warm-up-servers.js';
 
+/** Makes a run take turns with others. `host` runs only the measured load, and not the preload or the cleanup. */
+export interface RunInSlices {
+  readonly host: LoadHost;
+  /** Called before the preload, with the store if rkv started it. */
+  onStore(store: StartedStore | undefined): void;
+}
+
 interface RunBenchOptions extends RunOptions {
+  slices?: RunInSlices | undefined;
   charts: boolean;
   /** Receives the announcement of which keys will be written, before the first write. Defaults to `note`. */
   onWrites?(line: string): void;
@@ -36,12 +44,12 @@ interface RunBenchOptions extends RunOptions {
  * stopping the servers.
  */
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
-  const { plan, found, signal, note, onWrites = note } = options;
+  const { plan, found, signal, note, slices, onWrites = note } = options;
   checkOwnNetwork(plan);
   const hash = await checkRun(options);
   // Start the first load thread now, so that it loads its code while the store is being prepared.
   const hasWorkers = plan.agents === undefined && !('object' in found.reference);
-  const endSpare = hasWorkers ? startSpareWorker() : undefined;
+  const endSpare = hasWorkers && slices === undefined ? startSpareWorker() : undefined;
   let store: StartedStore | undefined;
   let agents: RemoteAgents | undefined;
   try {
@@ -61,7 +69,10 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const host = agents ?? localHost;
     const driverOptions = found.driver.resolveSettings?.(plan.driverOptions) ?? plan.driverOptions;
     const served = { ...plan, driverOptions, endpoints: store?.endpoints ?? plan.endpoints };
-    const storeProbe = new StoreProbe({ plan: served, driver: found.reference, started: store });
+    slices?.onStore(store);
+    // The probe follows the wall clock, on which the warm-ups of all loads pass before the measurement.
+    const probed = { ...served, warmUpMs: plan.warmUpMs * (slices?.host.sharedBy ?? 1) };
+    const storeProbe = new StoreProbe({ plan: probed, driver: found.reference, started: store });
     await storeProbe.measureFresh();
     const unmeasured = { plan: served, driver: found.reference, host, signal, note };
     const verification = plan.verify && new RunVerification(plan.verify);
@@ -78,7 +89,15 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const outcome = await withStoreData(data, note, async () => {
       if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
       if (signal.aborted) return undefined;
-      return measure({ ...options, plan: served, host, hash, store, storeProbe, verification });
+      return measure({
+        ...options,
+        plan: served,
+        host: slices?.host ?? host,
+        hash,
+        store,
+        storeProbe,
+        verification,
+      });
     });
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);

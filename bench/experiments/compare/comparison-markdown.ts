@@ -1,14 +1,19 @@
-// Renders a comparison as Markdown for a pull request, with the same content as the terminal report.
-import { counted } from '../../../results/format.js';
+// Renders a comparison as Markdown for a pull request comment, with the same content as the terminal report.
 import { codeSpan, markdownTable, markdownText } from '../../../results/text/markdown.js';
 import type { Comparison } from './comparison.js';
-import { comparisonRow, methodNotes, unmetChecks } from './comparison-text.js';
+import {
+  comparisonRow,
+  methodNotes,
+  runsText,
+  unmetChecks,
+  warningsOf,
+} from './comparison-text.js';
 
 export function comparisonMarkdown(comparison: Comparison): string {
-  const { baseline, sides, cautions, conclusion } = comparison;
+  const { baseline, sides, conclusion } = comparison;
   const tables = sides.flatMap((side) => [
     `### ${codeSpan(side.label)} against ${codeSpan(baseline.label)}`,
-    `${counted(side.runs, 'run')} against ${counted(baseline.runs, 'run')}.` +
+    `${runsText(side, comparison)}.` +
       (side.loadDifferences.length === 0
         ? ''
         : ` Settings that differ (baseline first): ${markdownText(side.loadDifferences.join('; '))}.`),
@@ -26,11 +31,14 @@ export function comparisonMarkdown(comparison: Comparison): string {
       ...side.metrics.map((one) => comparisonRow(one, side).map(markdownText)),
     ]).join('\n'),
   ]);
-  const remarks = [...unmetChecks(conclusion.checks), ...cautions.map((caution) => `warning: ${caution}`)];
+  const remarks = [
+    ...unmetChecks(comparison),
+    ...warningsOf(comparison).map((warning) => `warning: ${warning}`),
+  ];
   return [
     `**${markdownText(conclusion.headline)}**`,
     ...tables,
     ...(remarks.length === 0 ? [] : [remarks.map((remark) => `- ${markdownText(remark)}`).join('\n')]),
-    methodNotes(comparison).join(' '),
+    methodNotes(comparison).map(markdownText).join(' '),
   ].join('\n\n');
 }

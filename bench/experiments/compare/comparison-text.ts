@@ -3,6 +3,7 @@ import type { Check } from '../../../results/checks.js';
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
 import { counted, percent } from '../../../results/format.js';
 import { coloursFor } from '../../../results/text/colours.js';
+import { formatDurationMs } from '../../../results/text/formats.js';
 import { headlineLine } from '../../report/terminal/check-lines.js';
 import { plainText, textTable } from '../../report/terminal/text-table.js';
 import { formatMetric, type Metric, parseMetric } from '../../statistics/index.js';
@@ -23,20 +24,21 @@ const designText = {
 } as const;
 
 export function comparisonText(comparison: Comparison): string {
-  const { sides, cautions, conclusion } = comparison;
+  const { sides, conclusion } = comparison;
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${plainText(line)}`), ''];
   return [
     headlineLine(conclusion),
     '',
     ...sides.flatMap((side) => sideLines(side, comparison)),
-    ...section('Checks that did not pass:', unmetChecks(conclusion.checks)),
-    ...section(pc.yellow('Warnings:'), cautions),
-    ...methodNotes(comparison),
+    ...section('Checks that did not pass:', unmetChecks(comparison)),
+    ...section(pc.yellow('Warnings:'), warningsOf(comparison)),
+    ...methodNotes(comparison).map((note) => plainText(note)),
   ].join('\n');
 }
 
-function sideLines(side: SideComparison, { baseline, design, confidence }: Comparison): string[] {
+function sideLines(side: SideComparison, comparison: Comparison): string[] {
+  const { baseline, confidence } = comparison;
   const [label, baseLabel] = [plainText(side.label), plainText(baseline.label)];
   const heading = [
     'metric',
@@ -49,18 +51,25 @@ function sideLines(side: SideComparison, { baseline, design, confidence }: Compa
     'check',
   ];
   const rows = side.metrics.map((one) => comparisonRow(one, side));
-  const table = textTable([heading, ...rows], [0, 6, 7]).map((line, index) =>
-    index === 0 ? `  ${line}` : `  ${outcomeColours[side.metrics[index - 1]!.outcome](line)}`,
-  );
-  const runs = `${counted(side.runs, 'run')} and ${counted(baseline.runs, 'run')}`;
+  const table = textTable([heading, ...rows], [0, 6, 7]).map((line, index) => {
+    const row = side.metrics[index - 1];
+    return `  ${row === undefined || row.isGated === false ? line : outcomeColours[row.outcome](line)}`;
+  });
   return [
-    `${pc.bold(`${label} against ${baseLabel}`)} (${runs}, ${designText[design]})`,
+    `${pc.bold(`${label} against ${baseLabel}`)} (${runsText(side, comparison)})`,
     ...(side.loadDifferences.length === 0
       ? []
       : [`  Settings that differ (${baseLabel} first): ${plainText(side.loadDifferences.join('; '))}`]),
     ...(rows.length === 0 ? [] : table),
     '',
   ];
+}
+
+/** Says how much was measured, and how. */
+export function runsText({ runs }: SideComparison, { baseline, design, slices }: Comparison): string {
+  if (slices === undefined)
+    return `${counted(runs, 'run')} and ${counted(baseline.runs, 'run')}, ${designText[design]}`;
+  return `${counted(runs, 'pair')} in slices of ${Math.round(slices.sliceMs)} ms, ${Math.round(slices.seconds)} s`;
 }
 
 /** Returns the cells for the metric, both values, the effect, its interval, p, the finding and the outcome. */
@@ -77,25 +86,50 @@ export function comparisonRow(one: MetricComparison, { runsNeeded }: SideCompari
     runsNeeded !== null && one.finding === 'no difference seen'
       ? 'too few runs to tell'
       : one.finding + bound,
-    one.outcome,
+    one.isGated === false ? 'not gated' : one.outcome,
   ];
 }
 
 /** Lists the failed and inconclusive checks. Checks with the same reason share a line. */
-export function unmetChecks(checks: readonly Check[]): string[] {
+export function unmetChecks({ sides, slices, conclusion }: Comparison): string[] {
+  // In slices, the headline and the table already say everything about an effect that is too large or too uncertain.
+  const shown = sides.flatMap(({ metrics }) =>
+    metrics.flatMap(({ metric, outcome, undecided, reason }) =>
+      slices !== undefined && !metric.endsWith('errors') && (outcome === 'failed' || undecided) ? reason : [],
+    ),
+  );
   const lines = new Map<string, Check[]>();
-  for (const check of checks.filter(({ outcome }) => outcome !== 'passed'))
+  for (const check of conclusion.checks.filter(
+    ({ outcome, reason }) => outcome !== 'passed' && !shown.includes(reason),
+  ))
     lines.set(check.reason, [...(lines.get(check.reason) ?? []), check]);
   return [...lines].map(
     ([reason, same]) => `${same[0]!.outcome}: ${same.map(({ name }) => name).join(', ')}: ${reason}`,
   );
 }
 
+/** Returns the cautions, and points out metrics that would have failed if they were gated. */
+export function warningsOf({ sides, cautions }: Comparison): string[] {
+  const ungated = sides.flatMap(({ label, metrics }) =>
+    metrics
+      .filter(({ isGated, outcome }) => isGated === false && outcome === 'failed')
+      .map(
+        ({ metric }) =>
+          `${metric} of ${label} is worse, but does not decide; to gate on it, add --metric ${metric}`,
+      ),
+  );
+  const isPassed = sides.every(({ metrics }) =>
+    metrics.every((row) => row.isGated === false || row.outcome !== 'failed'),
+  );
+  return [...(isPassed ? ungated : []), ...cautions];
+}
+
 /**
- * Returns notes that explain the pass/fail rule and, if the comparison is inconclusive, why the exit code is
- * 0.
+ * Returns notes that explain the method, the pass/fail rule and, if the comparison is inconclusive, why the exit
+ * code is 0.
  */
-export function methodNotes({ design, confidence, tolerance, conclusion }: Comparison): string[] {
+export function methodNotes(comparison: Comparison): string[] {
+  const { design, confidence, tolerance, conclusion, slices, wholeRunsReason } = comparison;
   const fails =
     tolerance === null ? 'any significant regression' : `a regression above ${percent(tolerance)}`;
   const rule =
@@ -105,6 +139,17 @@ export function methodNotes({ design, confidence, tolerance, conclusion }: Compa
   const isLenient = conclusion.outcome === 'inconclusive' && conclusion.exitCode === 0;
   return [
     rule,
+    ...(wholeRunsReason === undefined ? [] : [`Whole runs were used, because ${wholeRunsReason}.`]),
+    ...(slices?.areFresh === false
+      ? [
+          'The result holds for these running processes. Two processes of the same program can differ by a few percent.',
+        ]
+      : []),
+    ...(slices?.seesProcesses === false
+      ? [
+          `rkv could not see the stores' processes, so work that they defer for more than ${formatDurationMs(slices.longSliceMs)} may be missed.`,
+        ]
+      : []),
     ...(isLenient ? ['The exit code is 0. With --strict, an inconclusive comparison exits with 5.'] : []),
   ];
 }

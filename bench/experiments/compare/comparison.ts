@@ -46,6 +46,17 @@ export interface MetricComparison {
   /** The outcome of this metric's check, which also takes the tolerance and missing evidence into account. */
   readonly outcome: CheckOutcome;
   readonly reason: string;
+  /** False if the metric is only reported, so that its outcome is not part of the conclusion. */
+  readonly isGated?: false;
+  /** In slices: the effect in long slices, against which the effect in short ones is checked. */
+  readonly longEffect?: number | undefined;
+  /** In slices: set if the time ran out. Each number is null if it is unknown. */
+  readonly undecided?: {
+    /** The smallest tolerance that this measurement would have passed. */
+    readonly tolerancePassed: number | null;
+    /** An estimate of the time in all that the requested tolerance needs. */
+    readonly secondsNeeded: number | null;
+  };
   /** Set if the metric regressed beyond the tolerance, but a flaw of the runs could have caused that. */
   readonly isExcused?: true;
 }
@@ -70,8 +81,26 @@ export interface SideComparison {
   readonly metrics: readonly MetricComparison[];
 }
 
+/** Describes pairs that were measured in slices. */
+interface SliceFacts {
+  readonly seconds: number;
+  /** The median length of the short slices. */
+  readonly sliceMs: number;
+  readonly longSliceMs: number;
+  /** The number of pairs that also had long slices. */
+  readonly longPairs: number;
+  /** Whether rkv started new processes for every pair. Otherwise the result holds only for the running ones. */
+  readonly areFresh: boolean;
+  /** Whether the CPU time that the stores used between their slices was measured. */
+  readonly seesProcesses: boolean;
+}
+
 export interface Comparison {
   readonly design: Design;
+  /** Set if the runs of each pair took turns in slices. */
+  readonly slices?: SliceFacts;
+  /** Why rkv chose whole runs instead of slices. */
+  readonly wholeRunsReason?: string | undefined;
   /** The probability of no false positive among all metrics of a side, such as 0.95. */
   readonly confidence: number;
   /** The relative regression that still passes, or null if any significant regression fails. */

@@ -1,14 +1,14 @@
 // Measures several configurations on this machine: first the baseline against itself to estimate noise, then all of them
 // interleaved. Each run is an ordinary run with its own folder, so the folders can be compared again later.
-import { basename, extname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Results } from '../../../results/schema.js';
 import { turns } from '../interleave.js';
 import { progressText } from '../series/progress-text.js';
 import type { Series, SeriesRun } from '../series/series.js';
 import type { Side } from './comparison.js';
+import { ownFolders } from './comparison-sides.js';
 
 interface MeasureOptions {
-  /** A label is also the name of the side's folder, so it must be unique and must not be `noise`. */
   readonly sides: readonly (SeriesRun & { readonly label: string })[];
   /** The number of runs of each side. */
   readonly rounds: number;
@@ -31,7 +31,7 @@ export async function measureSides(
   ];
   for (const [index, { side, isNoise }] of order.entries()) {
     const { label, plan, found } = sides[side]!;
-    const testDir = join(series.folder, isNoise ? 'noise' : label);
+    const testDir = isNoise ? join(series.folder, ownFolders.noise) : plan.testDir;
     const outcome = await series.run({ label, plan: { ...plan, testDir }, found });
     if (outcome === undefined) break;
     const name = isNoise ? `noise of ${label}` : label;
@@ -44,12 +44,4 @@ export async function measureSides(
     sides: sides.map(({ label }, side) => ({ label, runs: measured[side]!.slice(0, complete) })),
     interrupted: complete < rounds,
   };
-}
-
-/** Derives unique labels from file names: the extension is dropped, and duplicates are numbered. */
-export function sideLabels(files: readonly string[]): string[] {
-  const names = files.map((file) => basename(file, extname(file)).replace(/\.bench$/, ''));
-  return names.map((name, index) =>
-    names.indexOf(name) === names.lastIndexOf(name) && name !== 'noise' ? name : `${name}-${index + 1}`,
-  );
 }

@@ -1,0 +1,91 @@
+// Words the outcome of a measured comparison as one sentence that answers "did it get slower?".
+import type { Check } from '../../../results/checks.js';
+import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+import { percent } from '../../../results/format.js';
+import { isLatency } from '../../../results/metrics.js';
+import { type Metric, parseMetric } from '../../statistics/index.js';
+import { type Comparison, defaultMargin, type MetricComparison } from './comparison.js';
+
+interface Row extends MetricComparison {
+  readonly label: string;
+}
+
+/** Replaces the headline, unless the outcome is due to something other than the size of an effect. */
+export function withAnswer(comparison: Comparison): Comparison {
+  const { conclusion } = comparison;
+  const answer = answerOf(comparison);
+  if (answer === undefined) return comparison;
+  return {
+    ...comparison,
+    conclusion: { ...conclusion, headline: `${conclusion.outcome.toUpperCase()}: ${answer}` },
+  };
+}
+
+function answerOf({ baseline, sides, tolerance, conclusion }: Comparison): string | undefined {
+  const rows = sides.flatMap(({ label, metrics }) =>
+    metrics
+      .filter(({ metric, isGated }) => isGated !== false && !metric.endsWith('errors'))
+      .map((row) => ({ ...row, label })),
+  );
+  const margin = percent(tolerance ?? defaultMargin);
+  if (rows.length === 0) return undefined;
+  if (conclusion.outcome === 'passed') {
+    if (sides.length > 1) return `no side is more than ${margin} worse than ${baseline.label}`;
+    const changes = rows.map(
+      (row) => `${nounOf(row)} ${formatChange(row.effect)} (${formatChangeInterval(row.interval)})`,
+    );
+    return `${sides[0]!.label} is at most ${margin} worse than ${baseline.label}: ${changes.join(', ')}`;
+  }
+  const rowOf = ({ name }: Check): Row | undefined =>
+    rows.find(({ metric, label }) => name === `${metric} of ${label}`);
+  const deciding = conclusion.checks.filter(({ outcome }) => outcome === conclusion.outcome).map(rowOf);
+  if (conclusion.outcome === 'failed') return deciding[0] && effectText(deciding[0], baseline.label);
+  if (!deciding.every((row) => row?.undecided !== undefined)) return undefined;
+  const open = deciding as Row[];
+  const [slowest] = [...open].sort((a, b) => secondsOf(b) - secondsOf(a));
+  return `${effectText(slowest!, baseline.label)}; ${outlookText(open, secondsOf(slowest!), margin)}`;
+}
+
+/** Returns a text such as `new has 5.6% less throughput than old (5.2% to 6.0%)`. */
+function effectText(row: Row, baseline: string): string {
+  const { label, effect, interval } = row;
+  const isAmount = ['rate', 'store_cpu_us_per_op'].includes(statisticOf(row));
+  const [up, down] = isAmount ? ['more', 'less'] : ['higher', 'lower'];
+  const size = (change: number): string => percent(Number(Math.abs(change).toFixed(5)));
+  const worded = (change: number): string => `${size(change)} ${change < 0 ? down : up}`;
+  const { low, high } = interval;
+  let range = `${worded(low)} to ${worded(high)}`;
+  if (low > 0 || high < 0) range = (low > 0 ? [low, high] : [high, low]).map(size).join(' to ');
+  return `${label} has ${worded(effect)} ${nounOf(row)} than ${baseline}${Number.isFinite(low + high) ? ` (${range})` : ''}`;
+}
+
+function outlookText(open: readonly Row[], seconds: number, margin: string): string {
+  const passed = Math.max(
+    ...open.map(({ undecided }) => undecided?.tolerancePassed ?? Number.POSITIVE_INFINITY),
+  );
+  const time = seconds < 120 ? `${10 * Math.ceil(seconds / 10)} s` : `${Math.ceil(seconds / 60)} min`;
+  if (!Number.isFinite(passed))
+    return `that is too few pairs to decide, so raise --max-time${Number.isFinite(seconds) ? ` to at least ${time}` : ''}`;
+  const step = passed < 0.1 ? 1000 : 100;
+  const shown = `a tolerance of ${percent(Math.ceil(passed * step) / step)} would pass`;
+  if (seconds > secondsShownMax)
+    return `${shown}, and the change is too close to ${margin} to decide on this machine`;
+  return `${shown}, and deciding ${margin} would take about ${time} (--max-time)`;
+}
+
+const secondsShownMax = 6 * 3600;
+
+function secondsOf({ undecided }: Row): number {
+  return undecided?.secondsNeeded ?? Number.MAX_VALUE;
+}
+
+function statisticOf({ metric }: Row): Metric['statistic'] {
+  return (parseMetric(metric) as Metric).statistic;
+}
+
+function nounOf(row: Row): string {
+  const { name, operation, statistic } = parseMetric(row.metric) as Metric;
+  if (statistic === 'rate') return operation === null ? 'throughput' : `${operation} throughput`;
+  if (statistic === 'store_cpu_us_per_op') return 'CPU time per operation';
+  return isLatency(statistic) ? `${name} latency` : name;
+}

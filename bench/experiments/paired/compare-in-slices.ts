@@ -1,0 +1,123 @@
+// Measures pairs in slices until every gated metric is decided, the time is up, or slices prove unsuitable.
+import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+import { unusableReason } from '../../judge/evidence.js';
+import { SharedThreads } from '../../load/paired/sliced-load.js';
+import { formatMetric, type Metric } from '../../statistics/index.js';
+import { pairsMin } from '../../statistics/paired/decide-effect.js';
+import type { Comparison } from '../compare/comparison.js';
+import type { Gate } from '../compare/comparison-gate.js';
+import type { Series, SeriesRun } from '../series/series.js';
+import { type PairedEffect, sliceValue } from './estimate-effect.js';
+import { biasText, effectsOf, judgeSlices, type SliceRules } from './judge-slices.js';
+import { measurePair, type Pair } from './measure-pair.js';
+
+interface SliceRequest extends Omit<SliceRules, keyof Gate> {
+  readonly sides: readonly (SeriesRun & { readonly label: string })[];
+  readonly maxTimeMs: number | undefined;
+  /** `isMeasured` says whether the pairs so far have a metric's value on every side. */
+  chooseGate(isMeasured: (metric: Metric) => boolean): Gate;
+}
+
+export interface SliceOutcome {
+  /** What the slices show. */
+  readonly comparison: Comparison;
+  /** Set if whole runs should decide instead. It completes the sentence "rkv uses whole runs, because ...". */
+  readonly unsuitable: string | undefined;
+}
+
+/** Without --max-time, a comparison takes at most this long, or this many pairs if those take longer. */
+export const defaultMaxTime = { ms: 5 * 60_000, pairs: 10 };
+/** After the first pairs, one in this many has a long slice, unless a decision waits for more of them. */
+const longSliceEvery = 4;
+
+export async function compareInSlices(series: Series, request: SliceRequest): Promise<SliceOutcome> {
+  const { sides, maxTimeMs } = request;
+  const labels = sides.map(({ label }) => label);
+  const startedMs = performance.now();
+  const shared = new SharedThreads();
+  const pairs: Pair[] = [];
+  const rules = (): SliceRules => ({
+    ...request,
+    ...request.chooseGate((metric) => isMeasured(pairs, metric)),
+  });
+  let next: NextStep = { kind: 'measure', hasLongSlice: true };
+  try {
+    while (next.kind === 'measure') {
+      const pair = await measurePair({ series, sides, shared, index: pairs.length, ...next });
+      if (pair.kind !== 'measured') {
+        next = pair;
+        break;
+      }
+      pairs.push(pair);
+      const effects = effectsOf(pairs, rules().gated, rules());
+      series.note(progressLine(pairs, labels, effects));
+      next = nextStep(pairs, labels, effects);
+      const endMs = ((performance.now() - startedMs) * (pairs.length + 1)) / pairs.length;
+      const isLate = endMs > (maxTimeMs ?? defaultMaxTime.ms);
+      if (
+        next.kind === 'measure' &&
+        isLate &&
+        (maxTimeMs !== undefined || pairs.length >= defaultMaxTime.pairs)
+      )
+        next = { kind: 'stop' };
+    }
+  } finally {
+    await shared.close();
+  }
+  const seconds = (performance.now() - startedMs) / 1000;
+  return {
+    comparison: judgeSlices({ labels, pairs, seconds, interrupted: next.kind === 'interrupted' }, rules()),
+    unsuitable: next.kind === 'unsuitable' ? next.reason : undefined,
+  };
+}
+
+type NextStep =
+  | { kind: 'measure'; hasLongSlice: boolean }
+  | { kind: 'stop' | 'interrupted' }
+  | { kind: 'unsuitable'; reason: string };
+
+function nextStep(
+  pairs: readonly Pair[],
+  labels: readonly string[],
+  effects: readonly PairedEffect[],
+): NextStep {
+  // More pairs cannot make up for a run in which a store did not work.
+  if (labels.some((_, side) => unusableReason(pairs.map(({ runs }) => runs[side]!.results)) !== undefined))
+    return { kind: 'stop' };
+  if (pairs.length < pairsMin) return { kind: 'measure', hasLongSlice: true };
+  const having = (state: PairedEffect['decision']['state']) =>
+    effects.filter(({ decision }) => decision.state === state);
+  // A side is decided by its first failure.
+  const failed = new Set(having('failed').map(({ side }) => side));
+  const left = (some: readonly PairedEffect[]) => some.filter(({ side }) => !failed.has(side));
+  const [biased] = left(having('biased'));
+  const open = left([...having('open'), ...having('suspect')]);
+  // CPU time that counts the deferred work may be about to fail, and whole runs may not see that work.
+  const mayFail = open.some(({ decision, rules }) => decision.summary.mean > rules.passesUpTo);
+  if (biased !== undefined && !mayFail)
+    return { kind: 'unsuitable', reason: biasText(biased, [labels[0]!, labels[biased.side]!])! };
+  if (open.length === 0) return { kind: 'stop' };
+  const isAwaited = open.some(({ decision }) => decision.state === 'suspect');
+  return { kind: 'measure', hasLongSlice: isAwaited || pairs.length % longSliceEvery === 0 };
+}
+
+function isMeasured(pairs: readonly Pair[], metric: Metric): boolean {
+  return pairs[0]?.runs.every((run) => sliceValue(run, metric) > 0) ?? false;
+}
+
+function progressLine(
+  pairs: readonly Pair[],
+  labels: readonly string[],
+  effects: readonly PairedEffect[],
+): string {
+  const rates = pairs.at(-1)!.runs.map(({ short: { total }, results }, side) => {
+    const failed = results.total.failed === 0 ? '' : ` (${results.total.failed} failed)`;
+    return `${labels[side]} ${formatMetric(total.opsPerSecond, 'rate')}${failed}`;
+  });
+  const [first] = effects;
+  const range = pairs.length < pairsMin ? undefined : first && formatChangeInterval(first.interval);
+  const soFar =
+    first &&
+    `; ${first.metric.name} so far ${formatChange(first.b / first.a - 1)}${range ? ` (${range})` : ''}`;
+  return `Pair ${pairs.length}: ${rates.join(', ')}${labels.length === 2 ? (soFar ?? '') : ''}`;
+}

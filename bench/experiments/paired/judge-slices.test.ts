@@ -1,0 +1,78 @@
+import { expect, test } from 'vitest';
+import type { Results } from '../../../results/schema.js';
+import { flaw, slowedDown } from '../../judge/flaw.js';
+import { Xoshiro128 } from '../../statistics/random/index.js';
+import { withAnswer } from '../compare/comparison-answer.js';
+import { chooseGate } from '../compare/comparison-gate.js';
+import { comparisonMarkdown } from '../compare/comparison-markdown.js';
+import { normal, type RunShape, syntheticRun } from '../compare/testing/synthetic-runs.js';
+import { judgeSlices } from './judge-slices.js';
+
+interface Scenario {
+  /** The second side. The first has 1000 ops/s. */
+  side?: RunShape;
+  longRate?: number;
+  outsideShare?: number;
+  noise?: number;
+  count?: number;
+  changes?: Partial<Results>;
+}
+
+function judge({ side = {}, longRate, outsideShare = 0, noise = 0.002, count = 8, changes }: Scenario) {
+  const random = new Xoshiro128([4, 5, 6]);
+  const run = (shape: RunShape, long = shape.rate, outside = 0) => {
+    const varied = (rate = 1000) =>
+      syntheticRun({ ...shape, rate: rate * Math.exp(noise * normal(random)) }, changes);
+    const short = varied(shape.rate);
+    return { folder: '', results: short, short, long: varied(long), outsideShare: outside };
+  };
+  const pairs = Array.from({ length: count }, () => ({
+    runs: [run({}), run(side, longRate, outsideShare)],
+    sliceMs: 20,
+    longSliceMs: 1000,
+  }));
+  const gate = chooseGate(undefined, { mode: { kind: 'max', thinkTime: null }, operations: [] }, () => false);
+  const measured = { labels: ['old', 'new'], pairs, seconds: 5 * count, interrupted: false };
+  return withAnswer(judgeSlices(measured, { ...gate, confidence: 0.95, tolerance: 0.02, strict: true }));
+}
+
+const saturated = flaw('generator-saturated', {
+  problem: 'a load thread was busy',
+  advice: '',
+  effects: slowedDown(),
+});
+const generatorBound: Partial<Results> = {
+  verdict: { kind: 'GENERATOR-BOUND', reasons: ['busy'], flaws: [saturated] },
+};
+
+test.each<[string, Scenario, number, RegExp]>([
+  [
+    'slower',
+    { side: { rate: 944 } },
+    4,
+    /^FAILED: new has 5\.\d% less throughput than old \([45](\.\d)?% to [56](\.\d)?%\)$/,
+  ],
+  ['equal', {}, 0, /^PASSED: new is at most 2% worse than old: throughput \S+ \(-\S+ to \+\S+\)$/],
+  ['noisy', { noise: 0.03 }, 5, /^INCONCLUSIVE: new has .* a tolerance of \S+% would pass, and .* 2%/],
+  ['measured too briefly', { count: 3 }, 5, /too few pairs to decide, so raise --max-time to at least 30 s$/],
+  ['faster only in short slices', { side: { rate: 1500 }, longRate: 900 }, 5, /depends on the slice length/],
+  [
+    'busy between its slices',
+    { outsideShare: 0.3 },
+    5,
+    /new does more work between its slices than old \(30% of a core\)/,
+  ],
+  ['behind a saturated generator', { changes: generatorBound }, 5, /a load thread was busy/],
+  ['failing some operations', { side: { failed: 5000 } }, 4, /the error rate rose/],
+  ['dead', { side: { ok: 0, failed: 100 }, count: 1 }, 4, /every operation failed/],
+])('a side that is %s', (_, scenario, exitCode, headline) => {
+  expect(judge(scenario).conclusion).toMatchObject({ exitCode, headline: expect.stringMatching(headline) });
+});
+
+test('a worse tail does not decide by default, and is pointed out', () => {
+  const comparison = judge({ side: { p99: 10 } });
+  expect(comparison.conclusion.exitCode).toBe(0);
+  const markdown = comparisonMarkdown(comparison);
+  expect(markdown).toMatch(/^\| p99 .*\+100%.* not gated \|$/m);
+  expect(markdown).toContain('add --metric p99');
+});

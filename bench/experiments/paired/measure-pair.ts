@@ -1,0 +1,158 @@
+// Measures one pair: a fresh run of every side, with all stores up at once and the same load threads taking
+// turns between them. There may be more than two sides. Each run is an ordinary one, so it announces its
+// writes, preloads, judges itself and cleans up as usual.
+import { freemem } from 'node:os';
+import type { SharedThreads } from '../../load/paired/sliced-load.js';
+import type { RunOutcome } from '../../run/measured-run.js';
+import { formatMetric } from '../../statistics/index.js';
+import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
+import type { Series, SeriesRun } from '../series/series.js';
+import { sameServerReason } from './slice-obstacle.js';
+import { type SlicedRun, SlicedSide } from './sliced-side.js';
+import { chooseSliceMs, slicedPlan, sliceEnds, sliceMsMin } from './timetable.js';
+
+export interface PairOptions {
+  readonly series: Pick<Series, 'run' | 'signal'>;
+  /** Their plans must have no `sliceObstacle`. */
+  readonly sides: readonly SeriesRun[];
+  readonly shared: SharedThreads;
+  /** Counts the pairs from 0. It decides which side starts first, and seeds the order of the slices. */
+  readonly index: number;
+  /** Whether the second half of each run is one long slice. */
+  readonly hasLongSlice: boolean;
+}
+
+export interface Pair {
+  /** In the order of the sides. */
+  readonly runs: readonly SlicedRun[];
+  readonly sliceMs: number;
+  readonly longSliceMs: number | undefined;
+}
+
+export type PairOutcome =
+  | ({ readonly kind: 'measured' } & Pair)
+  /** `reason` completes the sentence "rkv uses whole runs, because ...". */
+  | { readonly kind: 'unsuitable'; readonly reason: string }
+  | { readonly kind: 'interrupted' };
+
+/** The next store starts only if this many times the memory of the largest so far is available. */
+const memoryFactor = 1.25;
+
+/** Rejects with the error of a run, after all runs have cleaned up. */
+export async function measurePair(options: PairOptions): Promise<PairOutcome> {
+  const pair = new RunningPair(options);
+  let sliced: number | string | undefined;
+  try {
+    sliced = await pair.measure();
+  } finally {
+    pair.end(typeof sliced === 'number');
+    await pair.settled();
+  }
+  const runs = await pair.runs();
+  if (typeof sliced === 'string') return { kind: 'unsuitable', reason: sliced };
+  if (sliced === undefined || runs === undefined) return { kind: 'interrupted' };
+  if (runs.some(({ results }) => results.run.end === 'all-workers-stopped'))
+    return { kind: 'unsuitable', reason: 'the keys run out before the duration ends' };
+  return { kind: 'measured', runs, sliceMs: sliced, longSliceMs: pair.longSliceMs };
+}
+
+class RunningPair {
+  readonly longSliceMs: number | undefined;
+  readonly #options: PairOptions;
+  readonly #planned: readonly SeriesRun[];
+  readonly #sides: readonly SlicedSide[];
+  readonly #outcomes = new Map<SlicedSide, Promise<RunOutcome | undefined>>();
+  readonly #cancel = new AbortController();
+  readonly #random: Xoshiro128;
+  readonly #longFromMs: number;
+
+  constructor(options: PairOptions) {
+    const { sides, shared, index, hasLongSlice } = options;
+    this.#options = options;
+    this.#planned = sides.map((side) => ({ ...side, plan: slicedPlan(side.plan) }));
+    const { warmUpMs, durationMs, randomSeed } = this.#planned[0]!.plan;
+    this.longSliceMs = hasLongSlice ? durationMs / 2 : undefined;
+    const longFromMs = warmUpMs + durationMs - (this.longSliceMs ?? 0);
+    this.#longFromMs = longFromMs;
+    this.#sides = this.#planned.map(
+      ({ plan }) => new SlicedSide({ plan, shared, sides: sides.length, longFromMs }),
+    );
+    this.#random = new Xoshiro128([randomSeed[0], randomSeed[1], randomSeed[2] + index]);
+  }
+
+  /** Resolves with the slice length, with the reason against slices, or with undefined if a run ended early. */
+  async measure(): Promise<number | string | undefined> {
+    const sides = this.#sides;
+    // The stores start one after the other, so that their preloads do not compete.
+    for (const turn of sides.keys()) {
+      const neededBytes = memoryFactor * Math.max(...sides.map((side) => side.startedBytes));
+      if (neededBytes > (process.availableMemory?.() ?? freemem()))
+        return 'the stores do not fit in memory together';
+      if (!(await this.#unlessEnded(this.#start((turn + this.#options.index) % sides.length))))
+        return undefined;
+    }
+    const pids = sides.flatMap((side) => side.pids);
+    if (new Set(pids).size < pids.length) return sameServerReason;
+    if (!(await this.#unlessEnded(Promise.all(sides.map(({ load }) => load.begin()))))) return undefined;
+    return this.#alternate();
+  }
+
+  end(isComplete: boolean): void {
+    if (!isComplete) this.#cancel.abort();
+    for (const { load } of this.#sides) load.end();
+  }
+
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#outcomes.values());
+  }
+
+  /** Resolves with undefined unless every side has a complete run. */
+  async runs(): Promise<SlicedRun[] | undefined> {
+    const outcomes = await Promise.all(this.#sides.map((side) => this.#outcomes.get(side)));
+    if (outcomes.includes(undefined)) return undefined;
+    return this.#sides.map((side, index) => side.conclude(outcomes[index]!));
+  }
+
+  #start(index: number): Promise<void> {
+    const { series } = this.#options;
+    const side = this.#sides[index]!;
+    const outcome = series.run(this.#planned[index]!, {
+      signal: AbortSignal.any([series.signal, this.#cancel.signal]),
+      slices: { host: side.load.host, onStore: (store) => side.findProcesses(store) },
+    });
+    this.#outcomes.set(side, outcome);
+    return side.load.opened();
+  }
+
+  /** Resolves with false if a run ends first, which it does after an error or an interruption. */
+  #unlessEnded(step: Promise<unknown>): Promise<boolean> {
+    const ended = [...this.#outcomes.values()].map((outcome) =>
+      Promise.allSettled([outcome]).then(() => false),
+    );
+    return Promise.race([step.then(() => true), ...ended]);
+  }
+
+  async #alternate(): Promise<number | string> {
+    const sides = this.#sides;
+    const { warmUpMs, durationMs, reportIntervalMs } = this.#planned[0]!.plan;
+    for (const untilMs of sliceEnds(0, warmUpMs, sliceMsMin))
+      for (const { load } of this.#shuffled()) await load.runUntil(untilMs);
+    const latencyMs = Math.max(...sides.map((side) => side.latencyMs));
+    const readingMs = Math.max(...sides.map((side) => side.timeReadingMs()));
+    const sliceMs = chooseSliceMs(reportIntervalMs, { latencyMs, readingMs });
+    if (sliceMs === undefined)
+      return `a latency of ${formatMetric(latencyMs, 'p50')} is too high for slices of this --duration`;
+    for (const side of sides) side.mark('from');
+    for (const untilMs of sliceEnds(warmUpMs, this.#longFromMs, sliceMs))
+      for (const side of this.#shuffled()) await side.runShortSlice(untilMs);
+    for (const side of sides) side.mark('short');
+    for (const { load } of this.#shuffled()) await load.runUntil(warmUpMs + durationMs);
+    for (const side of sides) side.mark('all');
+    return sliceMs;
+  }
+
+  #shuffled(): SlicedSide[] {
+    const left = [...this.#sides];
+    return this.#sides.flatMap(() => left.splice(this.#random.next() % left.length, 1));
+  }
+}

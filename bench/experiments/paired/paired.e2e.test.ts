@@ -1,0 +1,156 @@
+// Runs comparisons in slices against servers that keep their own record of what they received.
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Results } from '../../../results/schema.js';
+import { rkv, runRkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
+import { freePort, redisMissing, startRedis, startStore } from '../../testing/stores.js';
+import type { Comparison } from '../compare/comparison.js';
+import { listeningProcesses } from './listening-processes.js';
+
+const testing = join(dirname(rkv), '..', 'dist', 'bench', 'testing');
+const compare = ['bench', 'compare', '--json', '--no-charts', '--strict', '--workers', '4'];
+const onePair = ['--method', 'slices', '--duration', '800ms', '--max-time', '1ms'];
+
+/** Starts two servers that answer every GET a millisecond later, and note if both ever had one at once. */
+async function startWitnesses() {
+  const seen = { keys: [[], []] as string[][], pending: [0, 0], overlaps: 0, switches: 0, last: 0 };
+  const start = async (side: number): Promise<string> => {
+    const server = createServer({ noDelay: true }, (socket) => {
+      socket.on('error', () => {});
+      socket.setEncoding('latin1').on('data', (text: string) => {
+        for (const [, name, key] of text.matchAll(/\*\d+\r\n\$\d+\r\n(\w+)\r\n(?:\$\d+\r\n(.*)\r\n)?/g)) {
+          if (name !== 'GET') {
+            socket.write(name === 'PING' ? '+PONG\r\n' : '-ERR unknown command\r\n');
+            continue;
+          }
+          seen.keys[side]!.push(key!);
+          seen.pending[side]!++;
+          if (seen.pending[1 - side]! > 0) seen.overlaps++;
+          if (seen.last !== side) seen.switches++;
+          seen.last = side;
+          setTimeout(() => {
+            seen.pending[side]!--;
+            socket.write('$1\r\nx\r\n');
+          }, 1);
+        }
+      });
+    }).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    return `redis://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  };
+  return { seen, sides: ['--store', `old=${await start(0)}`, '--store', `new=${await start(1)}`] };
+}
+
+function runsOf(folder: string, side: string): Results[] {
+  const base = join(folder, 'results', readdirSync(join(folder, 'results'))[0]!, side);
+  const runs = readdirSync(base).filter((name) => name !== 'current');
+  return runs.map((run) => JSON.parse(readFileSync(join(base, run, 'results.json'), 'utf8')));
+}
+
+test.each([
+  ['a closed loop', ['--threads', '2']],
+  ['an open loop', ['--rate', '500']],
+])('in %s, the sides take turns, get the same keys, and count every operation', (_, load) =>
+  withFolder(async (folder) => {
+    const { seen, sides } = await startWitnesses();
+    const keys = ['--operations', 'get=1', '--key-generator', 'sequential_int:1000000'];
+    const { code, stdout, stderr } = await runRkv(
+      [...compare, ...sides, ...onePair, ...keys, ...load],
+      folder,
+    );
+    expect(code, stderr).toBe(5);
+    expect(JSON.parse(stdout)).toMatchObject({
+      design: 'pairs',
+      slices: { areFresh: false, longSliceMs: 400 },
+    });
+    expect(seen.overlaps).toBe(0);
+    expect(seen.switches).toBeGreaterThan(3);
+    const [{ total, run }] = runsOf(folder, 'new') as [Results];
+    expect(total.ok + run.outside!.ok).toBe(seen.keys[1]!.length);
+    expect(run).toMatchObject({ end: 'completed', slicedSides: 2 });
+    const first = seen.keys[0]!.slice(0, 8);
+    expect(seen.keys[1]).toEqual(expect.arrayContaining(first));
+    if (load[0] === '--rate') expect(seen.keys[1]).toEqual(seen.keys[0]);
+  }),
+);
+
+test(
+  'stores that rkv starts are fresh in every pair, and ten times the work fails',
+  () =>
+    withFolder(async (folder) => {
+      const store = (label: string, work: number) => [
+        '--store',
+        `${label}=${join(testing, 'work-store.js')} --work ${work}`,
+      ];
+      const flags = [
+        '--operations',
+        'get=1',
+        '--duration',
+        '400ms',
+        '--tolerance',
+        '2%',
+        '--method',
+        'slices',
+      ];
+      const { code, stdout, stderr } = await runRkv(
+        [...compare, ...store('old', 20_000), ...store('new', 200_000), ...flags],
+        folder,
+      );
+      expect(code, stderr).toBe(4);
+      const { conclusion, slices, baseline } = JSON.parse(stdout) as Comparison;
+      expect(conclusion.headline).toMatch(
+        /^FAILED: new has \S+ (less throughput|more CPU time per operation) than old/,
+      );
+      expect(slices?.areFresh).toBe(true);
+      expect(runsOf(folder, 'old')).toHaveLength(baseline.runs);
+    }),
+  120_000,
+);
+
+test.skipIf(redisMissing)('writes are announced, and Ctrl-C cleans up both stores', () =>
+  withFolder(async (folder) => {
+    const stores = [await startRedis(), await startRedis()];
+    onTestFinished(async () => void (await Promise.all(stores.map((store) => store.stop()))));
+    const sizes = () =>
+      stores.map(({ port }) => Number(execFileSync('redis-cli', ['-p', `${port}`, 'DBSIZE'])));
+    const urls = stores.map(({ port }) => `redis://127.0.0.1:${port}`);
+    const load = ['--operations', 'put=1', '--key-prefix', 'own:', '--clean-up', '--duration', '1m'];
+    const { child, ended } = startRkv([...compare, ...urls, ...load], folder);
+    await until('both stores to get writes', () => sizes().every((size) => size > 0));
+    child.kill('SIGINT');
+    const { code, stderr } = await ended;
+    expect(code, stderr).toBe(130);
+    for (const url of urls) expect(stderr).toMatch(new RegExp(`^${url}: .*own:`, 'm'));
+    expect(sizes()).toEqual([0, 0]);
+  }),
+);
+
+test('a side that cannot be reached ends the comparison', () =>
+  withFolder(async (folder) => {
+    const { sides } = await startWitnesses();
+    const dead = ['--store', `redis://127.0.0.1:${await freePort()}`];
+    const { code, stderr } = await runRkv([...compare, ...sides, ...dead, '--operations', 'get=1'], folder);
+    expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringMatching(/cannot connect|refused/i) });
+  }));
+
+test.runIf(process.platform === 'linux')(
+  'the process behind a URL is found, unless it runs rkv itself',
+  async () => {
+    const port = await freePort();
+    const server = await startStore(port, process.execPath, [
+      join(testing, 'work-server.js'),
+      '--port',
+      `${port}`,
+    ]);
+    onTestFinished(() => server.stop());
+    expect(listeningProcesses([{ host: 'localhost', port }])).toEqual([server.pid]);
+    expect(listeningProcesses([{ host: '127.0.0.2', port }])).toEqual([]);
+    const own = Number((await startWitnesses()).sides[1]!.split(':').at(-1));
+    expect(listeningProcesses([{ host: '127.0.0.1', port: own }])).toEqual([]);
+  },
+);

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import type { BenchFlags } from '../../config/flags.js';
+import { prepareRun } from '../../run/prepare-run.js';
+import { sliceObstacle } from './slice-obstacle.js';
+import { chooseSliceMs, sliceEnds } from './timetable.js';
+
+async function obstacleOf(both: BenchFlags, second: BenchFlags = {}) {
+  const sides = [{ store: ['redis://127.0.0.1:1'] }, { store: ['redis://127.0.0.1:2'], ...second }];
+  return sliceObstacle(await Promise.all(sides.map((own) => prepareRun(undefined, { ...both, ...own }))));
+}
+
+test.each<[BenchFlags, BenchFlags]>([
+  [{}, {}],
+  [{ rate: '1000', warmUp: '3s' }, {}],
+  [{ workload: 'ycsb-b', threads: '2' }, { store: ['memcached://127.0.0.1:2'] }],
+])('slices apply to %j and %j', async (both, second) => {
+  expect(await obstacleOf(both, second)).toBeUndefined();
+});
+
+test.each<[BenchFlags, BenchFlags, string, boolean]>([
+  [{}, { store: ['redis://localhost:1/3'] }, 'same server', false],
+  [{ maxOperations: '100' }, {}, 'does not end after a duration', false],
+  [{ stages: '10s@..1000' }, {}, 'changes over time', false],
+  [{}, { duration: '5s' }, 'different durations', false],
+  [{}, { workers: '3' }, 'different loads', true],
+  [{}, { randomSeed: '7,7,7' }, 'different loads', true],
+])('slices do not apply to %j and %j: %s', async (both, second, reason, canBeOverruled) => {
+  expect(await obstacleOf(both, second)).toEqual({ reason: expect.stringContaining(reason), canBeOverruled });
+});
+
+test('a slower store gets longer slices, which still fill a window exactly', () => {
+  const lengths = [0.1, 2, 20, 60].map((latencyMs) => chooseSliceMs(240, { latencyMs, readingMs: 0 }));
+  expect(lengths).toEqual([20, 60, 240, undefined]);
+  expect([...sliceEnds(240, 480, 60)]).toEqual([300, 360, 420, 480]);
+});

@@ -1,0 +1,151 @@
+// One side of one pair: its load, and what it did in short slices, in its long slice and between its slices.
+import type { Results } from '../../../results/schema.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import type { WindowReport } from '../../load/load-plan.js';
+import { type SharedThreads, SlicedLoad } from '../../load/paired/sliced-load.js';
+import type { RunOutcome } from '../../run/measured-run.js';
+import { RunTotals } from '../../run/run-totals.js';
+import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
+import { ServerUsage } from '../../stores/probes/process-usage.js';
+import type { StartedStore } from '../../stores/started-store.js';
+import { listeningProcesses } from './listening-processes.js';
+
+/** An ordinary run with a folder of its own, whose load ran in slices. */
+export interface SlicedRun extends RunOutcome {
+  /** The run's results with only the operations of its short slices, or of its long one. */
+  readonly short: Results;
+  readonly long: Results | undefined;
+  /** The store's CPU time between its short slices, divided by the time in them, if rkv sees its processes. */
+  readonly outsideShare: number | undefined;
+}
+
+interface SlicedSideOptions {
+  plan: BenchPlan;
+  shared: SharedThreads;
+  sides: number;
+  /** When the long slice begins. It is the end of the run if there is none. */
+  longFromMs: number;
+}
+
+/** A process at a URL is not the whole store if the store itself reports this many times its CPU time. */
+const reportedFactorMax = 2;
+
+export class SlicedSide {
+  readonly load: SlicedLoad;
+  readonly #options: SlicedSideOptions;
+  readonly #short: Phase;
+  readonly #long: Phase;
+  readonly #warmUpLatencies = new LatencyHistogram();
+  readonly #usage = new ServerUsage();
+  #pids: readonly number[] = [];
+  #isStarted = false;
+  readonly #cpuUs = { from: 0, inside: 0, short: 0, all: 0 };
+
+  constructor(options: SlicedSideOptions) {
+    const { plan, shared, sides } = options;
+    this.#options = options;
+    this.#short = new Phase(plan);
+    this.#long = new Phase(plan);
+    this.load = new SlicedLoad({ shared, sides, threads: plan.threads, onWindow: (one) => this.#add(one) });
+  }
+
+  /** `store` is undefined unless rkv started it. */
+  findProcesses(store: StartedStore | undefined): void {
+    this.#isStarted = store !== undefined;
+    this.#pids = store?.pids() ?? listeningProcesses(this.#options.plan.endpoints);
+  }
+
+  get pids(): readonly number[] {
+    return this.#pids;
+  }
+
+  /** The memory of a store that rkv started, or 0. */
+  get startedBytes(): number {
+    return this.#isStarted ? (this.#usage.read(this.#pids)?.rssBytes ?? 0) : 0;
+  }
+
+  /** The median service time of the warm-up, or 0 if no operation succeeded. */
+  get latencyMs(): number {
+    return latencyStatistics(this.#warmUpLatencies)?.p50 ?? 0;
+  }
+
+  /** Returns how long it takes to read the store's CPU time, which grows with its number of threads. */
+  timeReadingMs(): number {
+    const timeOnce = (): number => {
+      const startedMs = performance.now();
+      this.#readCpuUs();
+      return performance.now() - startedMs;
+    };
+    return Math.min(timeOnce(), timeOnce(), timeOnce());
+  }
+
+  /** Reads the store's CPU time at the start of the short slices, at their end, or at the end of the run. */
+  mark(edge: 'from' | 'short' | 'all'): void {
+    this.#cpuUs[edge] = this.#readCpuUs() - (edge === 'from' ? 0 : this.#cpuUs.from);
+  }
+
+  async runShortSlice(untilMs: number): Promise<void> {
+    const beforeUs = this.#readCpuUs();
+    await this.load.runUntil(untilMs);
+    this.#cpuUs.inside += this.#readCpuUs() - beforeUs;
+  }
+
+  conclude({ results, folder }: RunOutcome): SlicedRun {
+    const { inside, short: cpuUs, all } = this.#cpuUs;
+    const isSeen = cpuUs > 0 && (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * all;
+    const short = this.#short.resultsOf(results, isSeen ? cpuUs : undefined);
+    return {
+      results,
+      folder,
+      short: short ?? results,
+      long: this.#long.resultsOf(results, undefined),
+      outsideShare: isSeen && short ? (cpuUs - inside) / 1e6 / short.run.measuredSeconds : undefined,
+    };
+  }
+
+  #readCpuUs(): number {
+    return this.#usage.read(this.#pids)?.cpuUs ?? 0;
+  }
+
+  #add(window: WindowReport): void {
+    const { plan, longFromMs } = this.#options;
+    if (window.fromMs >= plan.warmUpMs) {
+      const hasLong = longFromMs < plan.warmUpMs + plan.durationMs;
+      (hasLong && window.fromMs >= longFromMs ? this.#long : this.#short).add(window);
+      return;
+    }
+    for (const { latencies, service } of window.outside?.operations ?? [])
+      this.#warmUpLatencies.mergeEncoded(service ?? latencies);
+  }
+}
+
+/** The totals of some of a run's windows. */
+class Phase {
+  readonly #plan: BenchPlan;
+  readonly #totals: RunTotals;
+  #seconds = 0;
+
+  constructor(plan: BenchPlan) {
+    this.#plan = plan;
+    const names = plan.operations.map(({ name }) => name);
+    this.#totals = new RunTotals(names, plan.mode.kind === 'rate' || plan.retries.max > 0);
+  }
+
+  add(window: WindowReport): void {
+    this.#totals.add(window);
+    this.#seconds += (window.toMs - window.fromMs) / 1000 / this.#plan.threads;
+  }
+
+  /** Returns undefined if no operation succeeded. Of the store's totals, only `cpuUs` is known for a phase. */
+  resultsOf(results: Results, cpuUs: number | undefined): Results | undefined {
+    if (this.#totals.ok === 0) return undefined;
+    const measuredSeconds = this.#seconds;
+    const unnamed = { label: '', product: null, version: null, settings: {}, started: false, pinning: null };
+    return {
+      ...results,
+      ...this.#totals.statistics({ measuredSeconds, timeoutMs: this.#plan.timeoutMs, unstarted: 0 }),
+      run: { ...results.run, measuredSeconds },
+      store: { ...unnamed, ...results.store, totals: { seconds: measuredSeconds, ...(cpuUs && { cpuUs }) } },
+    };
+  }
+}

@@ -1,0 +1,43 @@
+// The timetable of a run in slices, on the run's own clock: a warm-up, short slices, and in some pairs one
+// long slice that takes the second half. All slices end on a fixed grid, so the sides stay in step, and every
+// phase consists of whole report windows.
+import type { BenchPlan } from '../../config/bench-plan.js';
+
+/** How long each side is measured in each pair, unless the user sets a duration. */
+export const slicedDurationMs = 2000;
+export const sliceMsMin = 20;
+export const windowsPerRun = 8;
+
+/** A slice lasts this many median service times, so that little of it goes into filling and draining. */
+const latenciesPerSlice = { wanted: 25, min: 5 };
+/** A slice lasts this many times as long as it takes to read the store's CPU time. */
+const readingsPerSlice = 10;
+
+/** Adapts a plan to slices. Its duration stays the same, apart from rounding. */
+export function slicedPlan(plan: BenchPlan): BenchPlan {
+  const windowMs = Math.round(plan.durationMs / windowsPerRun);
+  return {
+    ...plan,
+    reportIntervalMs: windowMs,
+    warmUpMs: Math.max(1, Math.ceil(plan.warmUpMs / windowMs)) * windowMs,
+    durationMs: windowsPerRun * windowMs,
+    coolDownMs: 0,
+  };
+}
+
+/** Returns the slice length, which divides a window, or undefined if the store is too slow for any. */
+export function chooseSliceMs(
+  windowMs: number,
+  { latencyMs, readingMs }: { latencyMs: number; readingMs: number },
+): number | undefined {
+  if (windowMs < latenciesPerSlice.min * latencyMs) return undefined;
+  const wantedMs = Math.max(sliceMsMin, latenciesPerSlice.wanted * latencyMs, readingsPerSlice * readingMs);
+  return windowMs / Math.max(1, Math.floor(windowMs / wantedMs));
+}
+
+/** Returns the ends of slices of about `sliceMs` that fill the time exactly. */
+export function* sliceEnds(fromMs: number, toMs: number, sliceMs: number): Generator<number> {
+  const count = Math.max(1, Math.round((toMs - fromMs) / sliceMs));
+  for (let slice = 1; slice < count; slice++) yield fromMs + ((toMs - fromMs) * slice) / count;
+  yield toMs;
+}

@@ -1,0 +1,233 @@
+// Lets one of several loads in a thread run in slices. Each load has a clock of its own, which stands still
+// between its slices, so its loop, schedule, timeouts and windows see one uninterrupted run. A slice ends only
+// when nothing is in flight, so the time that its last operations take is never lost.
+import { performance } from 'node:perf_hooks';
+import type { Dispatch, DispatchCounts } from '../../workload/schedule/index.js';
+import { type GatedLoop, LoadClock, type LoadGate, monotonicUs } from '../load-loop.js';
+import type { StartMessage, ThreadReport } from '../load-plan.js';
+import { ThreadProbe } from '../resource-probe.js';
+
+/** How often an overdue slice is checked. This matters only if its last operation ends without a reply. */
+const overdueCheckMs = 5;
+
+export class SliceGate implements LoadGate {
+  readonly clock = new SliceClock();
+  readonly probe: SliceProbe;
+  readonly #onPaused: (nowUs: number) => void;
+  #loop: GatedLoop | undefined;
+  #startWorkers: (from: number, to: number) => void = () => {};
+  /** The workers of a closed loop that wait for the next slice. */
+  readonly #waiting: Uint8Array;
+  /** No operation starts at or after this time. */
+  #untilUs = 0;
+  #resumedUs = 0;
+  /** The load begins with an empty slice, whose end tells the main thread that the loop is waiting. */
+  #isPaused = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor({ workers, sides }: { workers: number; sides: number }, onPaused: (nowUs: number) => void) {
+    this.#waiting = new Uint8Array(workers);
+    this.probe = new SliceProbe(sides);
+    this.#onPaused = onPaused;
+  }
+
+  attach(loop: GatedLoop, startWorkers: (from: number, to: number) => void): void {
+    this.#loop = loop;
+    this.#startWorkers = startWorkers;
+  }
+
+  holds(worker: number): boolean {
+    if (this.#loop!.nowUs < this.#untilUs) return false;
+    this.#waiting[worker] = 1;
+    this.#pauseIfDrained();
+    return true;
+  }
+
+  /** Runs the load until its clock shows `untilUs` and its operations have ended, then calls `onPaused`. */
+  runUntil(untilUs: number): void {
+    const loop = this.#loop!;
+    if (loop.isEnded) return;
+    this.#untilUs = untilUs;
+    this.#isPaused = false;
+    this.probe.resume();
+    this.clock.resume();
+    loop.readClock();
+    this.#resumedUs = loop.nowUs;
+    this.#checkIn((untilUs - loop.nowUs) / 1000 + overdueCheckMs);
+    const waiting = this.#waiting;
+    // Neighbours start together, so that their requests share a batch.
+    for (let from = waiting.indexOf(1); from >= 0; ) {
+      let to = from;
+      while (waiting[to] === 1) waiting[to++] = 0;
+      this.#startWorkers(from, to);
+      from = waiting.indexOf(1, to);
+    }
+    this.#startDue();
+  }
+
+  /** Returns a dispatch that hands out no operation between slices. */
+  wrap(inner: Dispatch): Dispatch {
+    return new GatedDispatch(inner, {
+      untilUs: () => this.#untilUs,
+      resumedUs: () => this.#resumedUs,
+      nowUs: () => this.#loop!.nowUs,
+      onHeld: () => this.#pauseIfDrained(),
+    });
+  }
+
+  /** With no worker to start, a paced loop starts the operations that are due, and sets or clears its timer. */
+  #startDue(): void {
+    this.#startWorkers(0, 0);
+  }
+
+  #checkIn(ms: number): void {
+    this.#timer = setTimeout(() => {
+      const loop = this.#loop!;
+      if (loop.isEnded) return;
+      loop.readClock();
+      this.#startDue();
+      if (loop.nowUs >= this.#untilUs) this.#pauseIfDrained();
+      if (!this.#isPaused) this.#checkIn(overdueCheckMs);
+    }, ms).unref();
+  }
+
+  #pauseIfDrained(): void {
+    if (this.#isPaused || this.#loop!.inFlight > 0 || this.#loop!.isEnding) return;
+    this.#isPaused = true;
+    this.clock.pause();
+    this.probe.pause();
+    clearTimeout(this.#timer);
+    this.#onPaused(this.clock.nowUs());
+  }
+}
+
+class SliceClock extends LoadClock {
+  /** The time at which the clock stands, or NaN while it runs. */
+  #pausedUs = Number.NEGATIVE_INFINITY;
+
+  override startAt(start: Pick<StartMessage, 'atUs' | 'atEpochMs'>): void {
+    super.startAt(start);
+    this.#pausedUs = 0;
+  }
+
+  override nowUs(): number {
+    return Number.isNaN(this.#pausedUs) ? super.nowUs() : this.#pausedUs;
+  }
+
+  pause(): void {
+    this.#pausedUs = this.nowUs();
+  }
+
+  resume(): void {
+    this.monotonicStartUs = monotonicUs() - this.#pausedUs;
+    this.#pausedUs = Number.NaN;
+  }
+}
+
+/** Measures how busy the thread is during this load's slices, and not during those of the other loads. */
+class SliceProbe extends ThreadProbe {
+  readonly #sides: number;
+  #since: ReturnType<typeof performance.eventLoopUtilization> | undefined;
+  #activeMs = 0;
+  #elapsedMs = 0;
+  #waitedUs = 0;
+
+  constructor(sides: number) {
+    super();
+    this.#sides = sides;
+  }
+
+  resume(): void {
+    this.#since = performance.eventLoopUtilization();
+  }
+
+  pause(): void {
+    if (this.#since === undefined) return;
+    const { active, idle } = performance.eventLoopUtilization(this.#since);
+    this.#activeMs += active;
+    this.#elapsedMs += active + idle;
+    this.#since = undefined;
+  }
+
+  override take(waitedUs: number, sleptMs: number): ThreadReport {
+    if (this.#since !== undefined) {
+      this.pause();
+      this.resume();
+    }
+    const workedMs = Math.max(0, this.#activeMs - (waitedUs - this.#waitedUs) / 1000);
+    const busyShare = this.#elapsedMs > 0 ? workedMs / this.#elapsedMs : 0;
+    this.#activeMs = 0;
+    this.#elapsedMs = 0;
+    this.#waitedUs = waitedUs;
+    const report = super.take(waitedUs, sleptMs);
+    // Delays are sampled all the time, but are judged as a share of this load's time.
+    const loopDelaysMs = report.loopDelaysMs.filter((_, rank) => rank % this.#sides === 0);
+    return { ...report, busyShare, loopDelaysMs };
+  }
+}
+
+interface SliceTimes {
+  untilUs(): number;
+  resumedUs(): number;
+  nowUs(): number;
+  onHeld(): void;
+}
+
+class GatedDispatch implements Dispatch {
+  readonly #inner: Dispatch;
+  readonly #slice: SliceTimes;
+
+  constructor(inner: Dispatch, slice: SliceTimes) {
+    this.#inner = inner;
+    this.#slice = slice;
+  }
+
+  get owner(): number {
+    return this.#inner.owner;
+  }
+
+  get intendedUs(): number {
+    return this.#inner.intendedUs;
+  }
+
+  /** An operation that became due while the last slice drained waited for the store, not for the generator. */
+  get eligibleUs(): number {
+    return Math.max(this.#inner.eligibleUs, this.#slice.resumedUs());
+  }
+
+  get nextUs(): number {
+    const untilUs = this.#slice.untilUs();
+    return this.#slice.nowUs() < untilUs ? Math.min(this.#inner.nextUs, untilUs) : Number.POSITIVE_INFINITY;
+  }
+
+  get laterUs(): number {
+    return this.#inner.laterUs;
+  }
+
+  get isExhausted(): boolean {
+    return this.#inner.isExhausted;
+  }
+
+  take(nowUs: number, endUs: number): number {
+    // At the end of the run, the loop still starts the operations that were due before it.
+    if (nowUs < this.#slice.untilUs() || nowUs >= endUs) return this.#inner.take(nowUs, endUs);
+    this.#slice.onHeld();
+    return -1;
+  }
+
+  release(worker: number, nowUs: number): void {
+    this.#inner.release(worker, nowUs);
+  }
+
+  giveBack(worker: number, nowUs: number): void {
+    this.#inner.giveBack(worker, nowUs);
+  }
+
+  retire(worker: number): void {
+    this.#inner.retire(worker);
+  }
+
+  counts(untilUs: number): DispatchCounts {
+    return this.#inner.counts(untilUs);
+  }
+}
