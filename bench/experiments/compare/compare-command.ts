@@ -3,9 +3,9 @@
 import { statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
-import { prepareOutputFile } from '../../../platform/output-file.js';
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { parseDurationMs } from '../../../platform/numbers.js';
+import { prepareOutputFile } from '../../../platform/output-file.js';
 import { redactText } from '../../../platform/redact.js';
 import { RkvError } from '../../../platform/rkv-error.js';
 import { resolveCurrent } from '../../../results/current-run.js';
@@ -134,7 +134,8 @@ function options(yargs: Argv): Argv {
 
 async function compare(written: CompareArguments): Promise<number> {
   const { sides = [], store = [] } = written;
-  const areUrls = sides.length > 0 && store.length === 0 && sides.every((side) => /^[a-z][\w+.-]*:\/\//i.test(side));
+  const areUrls =
+    sides.length > 0 && store.length === 0 && sides.every((side) => /^[a-z][\w+.-]*:\/\//i.test(side));
   const given = areUrls ? { ...written, store: sides } : written;
   const paths = areUrls ? [] : sides;
   const settings = readSettings(given, paths);

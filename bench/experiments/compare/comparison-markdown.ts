@@ -2,6 +2,7 @@
 import { codeSpan, markdownTable, markdownText } from '../../../results/text/markdown.js';
 import type { Comparison } from './comparison.js';
 import {
+  checksToExplain,
   comparisonRow,
   methodNotes,
   runsText,
@@ -32,7 +33,7 @@ export function comparisonMarkdown(comparison: Comparison): string {
     ]).join('\n'),
   ]);
   const remarks = [
-    ...unmetChecks(comparison),
+    ...unmetChecks(checksToExplain(comparison)),
     ...warningsOf(comparison).map((warning) => `warning: ${warning}`),
   ];
   return [

@@ -31,7 +31,7 @@ export function comparisonText(comparison: Comparison): string {
     headlineLine(conclusion),
     '',
     ...sides.flatMap((side) => sideLines(side, comparison)),
-    ...section('Checks that did not pass:', unmetChecks(comparison)),
+    ...section('Checks that did not pass:', unmetChecks(checksToExplain(comparison))),
     ...section(pc.yellow('Warnings:'), warningsOf(comparison)),
     ...methodNotes(comparison).map((note) => plainText(note)),
   ].join('\n');
@@ -90,18 +90,21 @@ export function comparisonRow(one: MetricComparison, { runsNeeded }: SideCompari
   ];
 }
 
+/** In slices, the headline and the table already say everything about an effect that is too large or too uncertain. */
+export function checksToExplain({ sides, slices, conclusion }: Comparison): readonly Check[] {
+  if (slices === undefined) return conclusion.checks;
+  const shown = sides
+    .flatMap(({ metrics }) => metrics)
+    .filter(
+      ({ metric, outcome, undecided }) => !metric.endsWith('errors') && (outcome === 'failed' || undecided),
+    );
+  return conclusion.checks.filter((check) => !shown.some(({ reason }) => reason === check.reason));
+}
+
 /** Lists the failed and inconclusive checks. Checks with the same reason share a line. */
-export function unmetChecks({ sides, slices, conclusion }: Comparison): string[] {
-  // In slices, the headline and the table already say everything about an effect that is too large or too uncertain.
-  const shown = sides.flatMap(({ metrics }) =>
-    metrics.flatMap(({ metric, outcome, undecided, reason }) =>
-      slices !== undefined && !metric.endsWith('errors') && (outcome === 'failed' || undecided) ? reason : [],
-    ),
-  );
+export function unmetChecks(checks: readonly Check[]): string[] {
   const lines = new Map<string, Check[]>();
-  for (const check of conclusion.checks.filter(
-    ({ outcome, reason }) => outcome !== 'passed' && !shown.includes(reason),
-  ))
+  for (const check of checks.filter(({ outcome }) => outcome !== 'passed'))
     lines.set(check.reason, [...(lines.get(check.reason) ?? []), check]);
   return [...lines].map(
     ([reason, same]) => `${same[0]!.outcome}: ${same.map(({ name }) => name).join(', ')}: ${reason}`,

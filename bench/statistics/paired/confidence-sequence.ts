@@ -9,6 +9,12 @@ import { type Interval, mean, unbounded } from '../significance.js';
  */
 const priorPrecision = 1;
 
+/**
+ * Only this share of the allowed error rate is spent. The theory assumes normal samples, and the rest is a
+ * reserve for skewed ones, as from a program that is slow in one start of five.
+ */
+const spentShare = 0.5;
+
 /** The mean of independent samples, and their spread. */
 export interface Summary {
   readonly count: number;
@@ -45,7 +51,7 @@ export function sequenceP({ count, mean: center, deviation }: Summary): number {
   const weight = count + priorPrecision;
   const squares = (count - 1) * deviation ** 2 + count * center ** 2;
   const unexplained = 1 - (count * center) ** 2 / (weight * squares);
-  return Math.min(1, Math.sqrt(weight / priorPrecision) * unexplained ** (count / 2));
+  return Math.min(1, (Math.sqrt(weight / priorPrecision) * unexplained ** (count / 2)) / spentShare);
 }
 
 /** More samples than this are as good as never. */
@@ -65,7 +71,7 @@ export function samplesNeeded(deviation: number, distance: number, confidence: n
 function radiusOf(count: number, confidence: number): number {
   if (count < 2) return Number.POSITIVE_INFINITY;
   const weight = count + priorPrecision;
-  const level = (((1 - confidence) ** 2 * priorPrecision) / weight) ** (1 / count);
+  const level = (((spentShare * (1 - confidence)) ** 2 * priorPrecision) / weight) ** (1 / count);
   const room = level * weight - priorPrecision;
   if (room <= 0) return Number.POSITIVE_INFINITY;
   return Math.sqrt((((count - 1) / count) * weight * (1 - level)) / room);

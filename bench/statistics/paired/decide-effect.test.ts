@@ -35,6 +35,7 @@ interface World {
   /** The regression that long slices show, and how much they vary. */
   long?: number;
   longDeviation?: number;
+  /** Undefined if the stores' processes are unseen. */
   outside?: number;
 }
 
@@ -50,8 +51,11 @@ function simulate(world: World, comparisons: number): Record<Decision['state'], 
       const regression = short + deviation * noise();
       samples.regressions.push(regression);
       samples.byLength.push(long + longDeviation * normal(random) - regression);
-      samples.outside.push((world.outside ?? 0) + 0.002 * normal(random));
-      state = decideEffect(samples, rulesOf(world.tolerance)).state;
+      samples.outside.push((world.outside ?? Number.NaN) + 0.002 * normal(random));
+      state = decideEffect(
+        { ...samples, ...(world.outside === undefined && { outside: undefined }) },
+        rulesOf(world.tolerance),
+      ).state;
     }
     counts[state]++;
     counts.pairs += samples.regressions.length / comparisons;
@@ -78,7 +82,7 @@ test('equal stores pass quickly, and a clear regression fails even on a noisy ma
   expect(slower.failed).toBeGreaterThan(280);
 });
 
-test.each([0.06, 0.25])('deferred work does not pass when long slices vary by %d', (longDeviation) => {
+test.each([0.06, 0.25])('unseen deferred work does not pass when long slices vary by %d', (longDeviation) => {
   // The store has 20% more work. Short slices show 55% more throughput, and long ones still 4% more.
   const world = { short: -0.44, long: -0.04, deviation: 0.01, longDeviation, tolerance: 0.02 };
   expect(simulate(world, 500).passed, `seed ${seed}`).toBe(0);

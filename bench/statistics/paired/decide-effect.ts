@@ -46,8 +46,11 @@ const biasMin = 0.01;
  * regression of this size, or of twice the tolerance. They are too noisy to rule out much less.
  */
 const hiddenMax = 0.15;
-/** The level of the ordinary intervals that delay a decision. Each of their ends is a one-sided 95% bound. */
-const suspicionConfidence = 0.9;
+/**
+ * The levels of the ordinary intervals that delay a decision, whose ends are one-sided 90% and 99% bounds. If the
+ * stores' processes are unseen, long slices are the only guard against deferred work.
+ */
+const suspicionConfidence = { seen: 0.8, unseen: 0.98 };
 
 export function decideEffect(samples: PairedSamples, rules: DecisionRules): Decision {
   const seen = summarize(samples.regressions);
@@ -72,11 +75,13 @@ export function decideEffect(samples: PairedSamples, rules: DecisionRules): Deci
   const state = stateOf(interval, rules);
   if (state === 'open') return { ...found, state };
   for (const { bias, values, own } of biases) {
-    const { low, high } = meanInterval(values, suspicionConfidence);
+    const { low, high } = meanInterval(values, suspicionConfidence.seen);
+    const hidden =
+      samples.outside === undefined ? meanInterval(values, suspicionConfidence.unseen).high : high;
     const corrected = summary.mean + own.mean;
     const couldExplain =
       state === 'passed'
-        ? high > Math.max(hiddenMax, 2 * rules.passesUpTo) || (low > 0 && corrected > rules.passesUpTo)
+        ? hidden > Math.max(hiddenMax, 2 * rules.passesUpTo) || (low > 0 && corrected > rules.passesUpTo)
         : high < 0 && corrected <= rules.failsAbove;
     if (couldExplain) return { ...found, state: 'suspect', bias, size: own.mean };
   }
