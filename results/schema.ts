@@ -251,6 +251,8 @@ const runSchema = z.object({
   abortReason: z.string().optional(),
   /** Operations in the warm-up and cool-down, which are excluded from all statistics. */
   outside: z.object({ ok: z.number().int(), failed: z.number().int() }).optional(),
+  /** Set if this many runs took turns in slices. The run's times then count only its own slices. */
+  slicedSides: z.number().int().optional(),
 });
 
 /** A command as a string, as a list of arguments, or as several commands sent together. */

@@ -17,6 +17,8 @@ type TimedPlan = Pick<BenchPlan, 'warmUpMs' | 'durationMs' | 'coolDownMs' | 'tim
 interface Deadlines {
   plan: TimedPlan;
   signal: AbortSignal;
+  /** The number of loads that take turns on the threads, if there are several. */
+  sharedBy?: number | undefined;
 }
 
 /** Waits until all drivers are open. If interrupted first, terminates the threads and returns false. */
@@ -35,7 +37,10 @@ export async function openInTime(threads: LoadThreads, signal: AbortSignal): Pro
  * Like `LoadThreads.finished`, but with a deadline: the planned duration plus the timeout, or ten seconds
  * after an interruption. Threads that miss it are terminated and count as crashed.
  */
-export async function finishInTime(threads: LoadThreads, { plan, signal }: Deadlines): Promise<ThreadEnd[]> {
+export async function finishInTime(threads: LoadThreads, deadlines: Deadlines): Promise<ThreadEnd[]> {
+  const { plan, signal, sharedBy } = deadlines;
+  // On a busy machine, switching between loads can take longer than their turns.
+  const slowdown = sharedBy === undefined ? 1 : 4 * sharedBy;
   const lastMs = plan.timeoutMs * (1 + plan.retries.max) + graceMs;
   const overdue = new AbortController();
   const late = untilAborted(overdue.signal);
@@ -48,7 +53,7 @@ export async function finishInTime(threads: LoadThreads, { plan, signal }: Deadl
     };
     return ms > timerMsMax ? undefined : setTimeout(expire, ms);
   };
-  const timers: (NodeJS.Timeout | undefined)[] = [expireIn(plannedMs(plan) + lastMs)];
+  const timers: (NodeJS.Timeout | undefined)[] = [expireIn(slowdown * (plannedMs(plan) + lastMs))];
   const interrupted = untilAborted(signal);
   void interrupted.promise.then(() => timers.push(expireIn(Math.min(lastMs, interruptedMsMax))));
   try {

@@ -2,6 +2,7 @@
 // of the run. One timer drives all of these, so windows are reported even if the store never replies.
 import { hrtime } from 'node:process';
 import { counted } from '../../results/format.js';
+import type { Dispatch } from '../workload/schedule/index.js';
 import { type LoadPlan, type LoopEnd, plannedMs, type StartMessage } from './load-plan.js';
 import { OwnPauses, pauseUsMin } from './own-pauses.js';
 import type { WindowRecorder } from './window-recorder.js';
@@ -31,7 +32,18 @@ const stuckUsMin = 10_000_000;
  */
 const interruptedUsMax = 5_000_000;
 
+export type GatedLoop = Pick<LoadLoop, 'nowUs' | 'inFlight' | 'isEnding' | 'isEnded' | 'readClock'>;
+
+/** Holds back the operations of a load while another load has the thread (see paired/slice-gate.ts). */
+export interface LoadGate {
+  attach(loop: GatedLoop, startWorkers: (from: number, to: number) => void): void;
+  /** Returns true if the worker must not start an operation now. The gate then starts it again later. */
+  holds(worker: number): boolean;
+  wrap(dispatch: Dispatch): Dispatch;
+}
+
 export interface LoadLoopOptions {
+  gate?: LoadGate | undefined;
   /** Counts the operations that an open loop offers. */
   meter?: { count(nowUs: number): void } | undefined;
   plan: LoadPlan;
@@ -88,6 +100,7 @@ export class LoadLoop {
     this.#options = options;
     this.#hooks = hooks;
     this.#pauses = options.pauses ?? new OwnPauses((fromUs) => ({ fromUs, toUs: fromUs }));
+    options.gate?.attach(this, hooks.start);
     this.endUs = plannedMs(options.plan) * 1000;
     this.#drainUntilUs = this.endUs + drainUsMax;
     this.startedUs = new Float64Array(options.plan.workerIds.length).fill(Number.POSITIVE_INFINITY);
@@ -147,6 +160,11 @@ export class LoadLoop {
 
   get isEnded(): boolean {
     return this.#isEnded;
+  }
+
+  /** Returns true if the worker has to wait for the load's next slice. */
+  holds(worker: number): boolean {
+    return this.#options.gate !== undefined && !this.isEnding && this.#options.gate.holds(worker);
   }
 
   /** Stops waiting for the worker's operation. The worker is stuck until its driver returns. */

@@ -27,6 +27,8 @@ import { ResourceProbe, type ResourceProbeOptions, type ResourceTotals } from '.
 export interface LoadHost {
   /** The start is scheduled this far ahead, so that the start message reaches every thread in time. */
   readonly startDelayMs: number;
+  /** The number of loads that take turns on the threads. A load's clock runs only during its own turns. */
+  readonly sharedBy?: number;
   openThread(plan: LoadPlan): LoadThread;
   /** Measures CPU and memory of the load threads' processes and machines. */
   watch(options: ResourceProbeOptions): LoadProbe;
@@ -203,21 +205,28 @@ function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
   return { ...shared, isBundled, countsSlices, machine };
 }
 
-export const localHost: LoadHost = {
-  startDelayMs: 25,
-  openThread: (plan) => {
-    const line = needsTimerThread(plan) ? timerThread.open() : undefined;
-    const thread = 'object' in plan.driver ? openInThisThread(plan, line) : openWorker(plan, line);
-    if (line !== undefined) thread.once('exit', () => timerThread.close(line));
-    if (isSlowLoad(plan))
-      thread.on('message', ({ kind }) => {
-        // Wait until the thread is ready, because preparing a load needs the optimizing compiler.
-        if (kind === 'ready') thread.once('exit', compileLate());
-      });
-    return thread;
-  },
-  watch: (options) => new ResourceProbe(options),
-};
+export const localHost = hostOf((plan, line) =>
+  'object' in plan.driver ? openInThisThread(plan, line) : openWorker(plan, line),
+);
+
+/** Returns a host on this machine whose threads come from `open`. */
+export function hostOf(open: (plan: LoadPlan, line: TimerLine | undefined) => LoadThread): LoadHost {
+  return {
+    startDelayMs: 25,
+    openThread: (plan) => {
+      const line = needsTimerThread(plan) ? timerThread.open() : undefined;
+      const thread = open(plan, line);
+      if (line !== undefined) thread.once('exit', () => timerThread.close(line));
+      if (isSlowLoad(plan))
+        thread.on('message', ({ kind }) => {
+          // Wait until the thread is ready, because preparing a load needs the optimizing compiler.
+          if (kind === 'ready') thread.once('exit', compileLate());
+        });
+      return thread;
+    },
+    watch: (options) => new ResourceProbe(options),
+  };
+}
 
 /**
  * Runs the load in the current thread, behind the same `LoadThread` interface as a worker thread. This is

@@ -51,8 +51,8 @@ export function openWorker(plan: LoadPlan, line: TimerLine | undefined): Worker 
   });
 }
 
-function startWorker(): Worker {
-  return new Worker(new URL('./load-thread.js', import.meta.url), {
+export function startWorker(entry = new URL('./load-thread.js', import.meta.url)): Worker {
+  return new Worker(entry, {
     resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb },
   });
 }

@@ -43,6 +43,7 @@ export interface LoadParts {
   stoppedDuring?: StoppedDuring | undefined;
   post(message: FromLoadThread, transfer?: ArrayBuffer[]): void;
   onEnd: LoadLoopOptions['onEnd'];
+  gate?: LoadLoopOptions['gate'];
 }
 
 export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
@@ -62,7 +63,8 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
   const planned = createDispatch(plan, workload, (operation, dueUs) =>
     recorder.dropped(operation, dueUs + pauses.shiftUs),
   );
-  const dispatch = planned && new PostponedDispatch(planned, pauses);
+  const postponed = planned && new PostponedDispatch(planned, pauses);
+  const dispatch = postponed && (parts.gate?.wrap(postponed) ?? postponed);
   let endUs = (): number => Number.POSITIVE_INFINITY;
   let waitedUs = (): number => 0;
   let takeSleptMs = (): number => 0;
@@ -87,7 +89,7 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
     slices: plan.countsSlices === true ? new SliceCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
-  const { loop, begin, close } = await openLoop(driver, { meter, pauses, ...common });
+  const { loop, begin, close } = await openLoop(driver, { meter, pauses, gate: parts.gate, ...common });
   endUs = () => loop.endUs;
   waitedUs = () => loop.waitedUs;
   takeSleptMs = () => loop.takeSleptMs();

@@ -179,6 +179,7 @@ export class PromiseLoop {
     let following: Following = 'next';
     while (following === 'retry' || (following === 'next' && !loop.isEnding && this.#toStart > 0)) {
       if (following === 'next') {
+        if (loop.holds(worker)) return;
         if (!this.#draw(worker, worker)) {
           following = 'stop';
           break;

@@ -8,7 +8,7 @@ import { loadDriver } from './find-driver.js';
 import { type Heartbeat, startHeartbeat } from './heartbeat.js';
 import { LoadClock } from './load-loop.js';
 import type { FromLoadThread, LoadPlan, LoopEnd, ToLoadThread } from './load-plan.js';
-import { type OpenLoad, openLoad } from './open-load.js';
+import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
 import type { TimerLine } from './precise-timer.js';
 import { rehearse } from './rehearsal.js';
 import { ThreadProbe } from './resource-probe.js';
@@ -16,7 +16,8 @@ import { ThreadProbe } from './resource-probe.js';
 /** Time limit for closing sessions. */
 const closeTimeoutMs = 2000;
 
-export interface ServedLoad {
+/** A load that shares its thread with others brings its own gate, clock and probe. */
+export interface ServedLoad extends Partial<Pick<LoadParts, 'gate' | 'clock' | 'probe'>> {
   plan: LoadPlan;
   port: MessagePort;
   /** The connection to the timer thread. Without it, a paced load busy-polls. */
@@ -31,9 +32,9 @@ export interface ServedLoad {
  * Resolves when the driver has opened or failed to open. All further communication uses the port, which is
  * closed at the end.
  */
-export async function serveLoad({ plan, port, line, ownsThread, abandon }: ServedLoad): Promise<void> {
-  const clock = new LoadClock();
-  const probe = new ThreadProbe();
+export async function serveLoad(served: ServedLoad): Promise<void> {
+  const { plan, port, line, ownsThread, abandon, gate } = served;
+  const { clock = new LoadClock(), probe = new ThreadProbe() } = served;
   let load: OpenLoad | undefined;
   let heartbeat: Heartbeat | undefined;
   port.once('close', () => void heartbeat?.stop());
@@ -50,7 +51,7 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
     // A ticketed driver never blocks the thread.
     if (driver.openTicketed === undefined) heartbeat = await startHeartbeat(clock);
     const stoppedDuring = heartbeat?.stoppedDuring;
-    return openLoad({ plan, driver, clock, line, ownsThread, probe, stoppedDuring, post, onEnd });
+    return openLoad({ plan, driver, clock, line, ownsThread, probe, stoppedDuring, post, onEnd, gate });
   });
 
   port.on('message', (message: ToLoadThread) => {

@@ -452,6 +452,7 @@ export class TicketedLoop implements TicketedContext {
   }
 
   #start(ticket: number): void {
+    if (this.#loop.holds(ticket)) return;
     if (this.#toStart <= 0) {
       if (this.#loop.inFlight === 0) this.#loop.stop('completed');
       return;

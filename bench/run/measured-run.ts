@@ -150,7 +150,8 @@ export class MeasuredRun {
     // first. A low-rate load delays the optimizing compiler (see late-compiling.ts).
     const machine = new MachineWatch({
       intervalMs: Math.min(Math.max(intervalMs, machineMsMin), machineMsMax),
-      serversCpuMs: () => storeProbe.serversCpuMs(),
+      // The stores of the other loads must not count as other programs that disturb the machine.
+      serversCpuMs: () => (host.sharedBy === undefined ? storeProbe.serversCpuMs() : null),
       onSample,
     });
     const slow = setTimeout(() => note(`Waiting for the driver ${plan.driver} to open ...`), slowOpenMs);
@@ -195,7 +196,9 @@ export class MeasuredRun {
     faults.begin(startedMs);
     live?.begin(() => collector.liveState());
     const judging = watch && setInterval(() => watch.verdict(this.#verdictSoFar()), judgedEveryMs);
-    const [finished] = await Promise.allSettled([finishInTime(this.#threads, { plan, signal })]);
+    const [finished] = await Promise.allSettled([
+      finishInTime(this.#threads, { plan, signal, sharedBy: host.sharedBy }),
+    ]);
     const storeRead = storeProbe.stop();
     clearInterval(judging);
     ring?.end();
@@ -268,6 +271,7 @@ export class MeasuredRun {
       topology: faults.topology,
       collector,
       agents: host.reports?.(),
+      slicedSides: host.sharedBy,
       verification,
       recorded: files.trace && recordedFacts(files.trace),
     });

@@ -53,6 +53,8 @@ interface ResultsInput {
   machine: readonly MachineReading[];
   /** Set only when agents generated the load. */
   agents: AgentReport[] | undefined;
+  /** Set only when several loads took turns in slices. */
+  slicedSides?: number | undefined;
   startedAtMs: number;
   verification: Results['verification'];
   recorded: Results['recorded'];
@@ -146,7 +148,8 @@ function isConstantLoad({ trace, mode }: BenchPlan): boolean {
   return trace === undefined && (mode.kind === 'max' || isConstant(mode.schedule.profile));
 }
 
-function runFacts({ id, plan, collector, ends, startedAtMs, isInterrupted }: ResultsInput): Results['run'] {
+function runFacts(input: ResultsInput): Results['run'] {
+  const { id, plan, collector, ends, startedAtMs, isInterrupted, slicedSides } = input;
   const abortReason = ends.find(({ reason }) => reason !== undefined)?.reason;
   const hasOutside = plan.warmUpMs > 0 || plan.coolDownMs > 0;
   return {
@@ -160,6 +163,7 @@ function runFacts({ id, plan, collector, ends, startedAtMs, isInterrupted }: Res
     end: runEnd(ends, isInterrupted),
     ...(abortReason === undefined ? {} : { abortReason: redactText(abortReason) }),
     ...(hasOutside ? { outside: collector.totals.outside } : {}),
+    ...(slicedSides === undefined ? {} : { slicedSides }),
   };
 }
 
@@ -235,7 +239,8 @@ function verdictInput(
     agents = [],
     ends = [],
     verification,
-  }: RunSoFar & Partial<Pick<ResultsInput, 'agents' | 'ends' | 'verification'>>,
+    slicedSides,
+  }: RunSoFar & Partial<Pick<ResultsInput, 'agents' | 'ends' | 'verification' | 'slicedSides'>>,
 ): VerdictInput {
   const { responseTimeMs, serviceTimeMs } = total;
   const pauses = mergePauses(ends);
@@ -265,7 +270,9 @@ function verdictInput(
     machineLoad,
     reportIntervalMs: plan.reportIntervalMs,
     agents,
-    isSteadyLoad: isConstantLoad(plan) && plan.faults.length === 0 && faults.length === 0,
+    // Drift reaches all sides of a run in slices alike, so such a run need not be long enough to test for it.
+    isSteadyLoad:
+      isConstantLoad(plan) && plan.faults.length + faults.length === 0 && slicedSides === undefined,
     steadyState,
     silences: unexplainedSilences(collector, plan, { faults, serviceP99Ms: serviceTimeMs?.p99 ?? 0 }).filter(
       (silence) => !isMostlyPaused(silence, pauses),

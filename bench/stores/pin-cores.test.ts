@@ -14,14 +14,17 @@ test('hardware threads of one core stay on one side, and each load thread gets a
 
 const canPin = isMainThread && availableParallelism() > 1 && spawnSync('taskset', ['-V']).status === 0;
 
-test.runIf(canPin)('the process is pinned until it is released', () => {
+test.runIf(canPin)('the process is pinned until its last run releases it', () => {
   const allowed = () => /^Cpus_allowed_list:\s*(\S+)/m.exec(readFileSync('/proc/self/status', 'latin1'))![1];
   const before = allowed();
   const pinned = pinGenerator(1, (cores) => {
     const [first, ...others] = cores.flat();
     return { generator: `${first}`, store: others.join() };
   })!;
-  const during = allowed();
+  const second = pinGenerator(1)!;
+  expect(second.store).toBe(pinned.store);
   pinned.release();
+  const during = allowed();
+  second.release();
   expect([during, allowed()]).toEqual([pinned.generator, before]);
 });

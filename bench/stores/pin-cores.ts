@@ -11,15 +11,15 @@ export interface Pinning {
 }
 
 export interface PinnedCores extends Pinning {
-  /** Lets this process use all of its CPUs again. */
+  /** Lets this process use all of its CPUs again, once every pinned run has called it. */
   release(): void;
 }
 
 /**
- * True while a run is pinned. A second run in the same process is not pinned, because the first run has
- * already divided the cores.
+ * Set while runs are pinned. Further runs in the same process share the first run's division of the cores. Their
+ * stores would otherwise inherit the generator's cores.
  */
-let isPinned = false;
+let shared: { pinning: Pinning; allowed: string; runs: number } | undefined;
 
 /**
  * Splits the cores into two halves. Each entry of `cores` lists the logical CPUs of one core. Returns
@@ -33,18 +33,26 @@ export function splitCores(cores: readonly (readonly number[])[], loadThreads: n
 
 /** Pins this process to the generator's cores. Returns undefined if that is not possible. */
 export function pinGenerator(loadThreads: number, split = splitCores): PinnedCores | undefined {
-  const cores = isPinned ? [] : allowedCores();
-  const pinning = split(cores, loadThreads);
-  if (pinning === undefined) return undefined;
+  if (shared === undefined) {
+    const cores = allowedCores();
+    const pinning = split(cores, loadThreads);
+    if (pinning === undefined) return undefined;
+    const allowed = cores.flat().join();
+    if (!setAffinity(pinning.generator)) {
+      // taskset may have moved some threads before it failed.
+      setAffinity(allowed);
+      return undefined;
+    }
+    shared = { pinning, allowed, runs: 0 };
+  }
+  const joined = shared;
+  joined.runs++;
   const release = (): void => {
-    setAffinity(cores.flat().join());
-    isPinned = false;
+    if (--joined.runs > 0) return;
+    setAffinity(joined.allowed);
+    shared = undefined;
   };
-  isPinned = setAffinity(pinning.generator);
-  if (isPinned) return { ...pinning, release };
-  // taskset may have moved some threads before it failed.
-  release();
-  return undefined;
+  return { ...joined.pinning, release };
 }
 
 function setAffinity(cpus: string): boolean {

@@ -38,7 +38,7 @@ test('detects a much slower store, interleaved and from the folders', async () =
     const flags = ['--results', results, '--pairs', '8', '--noise-pairs', '2'];
     const interleaved = await runRkv(['bench', 'compare', fast, slow, ...flags]);
     expect(interleaved.code).toBe(4);
-    expect(interleaved.stdout).toMatch(/^FAILED: rate of slow: worse/);
+    expect(interleaved.stdout).toMatch(/^FAILED: slow has \S+ less throughput than fast/);
     expect(interleaved.stdout).toMatch(/slow against fast \(8 runs and 8 runs, interleaved\)/);
     expect(interleaved.stdout).toMatch(/rate .* worse/);
     expect(interleaved.stdout).toMatch(/p50 .* worse/);

@@ -1,12 +1,12 @@
-import { renderReport } from '../../report/terminal/console-report.js';
 import { join } from 'node:path';
 import { reasonOfFailure } from '../../../platform/file-failure.js';
 import { writeWholeFile } from '../../../results/write-whole-file.js';
 import { unwritableFolder } from '../../report/files/index.js';
 import type { RunWatch } from '../../report/live/run-watch.js';
+import { renderReport } from '../../report/terminal/console-report.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
-import { runBench } from '../../run/run-bench.js';
+import { type RunInSlices, runBench } from '../../run/run-bench.js';
 import { OverwritePause } from '../../run/store-data/overwrite-pause.js';
 import { measuredFiles } from './measured-files.js';
 import { type SubjectRecord, subjectFileName } from './subject-record.js';
@@ -32,6 +32,9 @@ interface SeriesParts {
 interface RunChoices {
   readonly charts?: boolean;
   readonly strict?: boolean;
+  readonly slices?: RunInSlices;
+  /** Stops this run in place of the series' signal, which it must include. */
+  readonly signal?: AbortSignal;
   /** Receives all progress messages of the run. By default, only the keys that it writes are announced. */
   readonly note?: (line: string) => void;
 }
@@ -69,7 +72,8 @@ export class Series {
     const outcome = await runBench({
       plan,
       found,
-      signal,
+      signal: choices.signal ?? signal,
+      slices: choices.slices,
       watch,
       live: undefined,
       pause: this.pause,
