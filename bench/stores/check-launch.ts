@@ -1,5 +1,7 @@
 // Checks a plan against the store that rkv would start for it and against this machine, before anything runs.
 
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { ClusterDefinition } from '../../drivers/store/store-definition.js';
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { RkvError } from '../../platform/rkv-error.js';
@@ -10,12 +12,16 @@ import { failureTimeoutMsDefault } from './node-group.js';
 
 interface LaunchCheck {
   problems: ConfigurationProblem[];
-  /** Says which of the user's settings the store will not get. */
+  /** Says which of the user's settings the store will not get, and which existing data it will open. */
   notes: string[];
 }
 
 export async function checkLaunch(
-  { store, faults }: Pick<BenchPlan, 'store' | 'faults'>,
+  {
+    store,
+    faults,
+    cluster: bundled,
+  }: Pick<BenchPlan, 'store' | 'faults'> & Partial<Pick<BenchPlan, 'cluster'>>,
   platform = process.platform,
 ): Promise<LaunchCheck> {
   const refused = (path: string, messages: readonly string[]): LaunchCheck => ({
@@ -24,7 +30,7 @@ export async function checkLaunch(
   });
   if (platform === 'win32' && faults.some(({ kind }) => kind === 'pause'))
     return refused('faults', ['Windows cannot pause a process; use kill or delay, or run rkv in WSL']);
-  if (store?.launch === undefined) return refused('store', []);
+  if (store?.launch === undefined) return { problems: [], notes: dataDirNotes(bundled?.dataDir) };
   const { launch, label } = store;
   const { cluster, isolate } = await loadStoreDefinition(launch.definition);
   const messages = launch.cluster === undefined ? [] : clusterArgumentProblems(launch, cluster);
@@ -38,6 +44,14 @@ export async function checkLaunch(
     if (!(error instanceof RkvError)) throw error;
     return refused('store', [error.message]);
   }
+}
+
+/** Reusing the folder of an earlier run is allowed, and it cannot be told from the folder of `rkv cluster`. */
+function dataDirNotes(dataDir: string | undefined): string[] {
+  if (dataDir === undefined || !existsSync(join(dataDir, 'node1'))) return [];
+  return [
+    `${dataDir} already holds a cluster's data, which this run can overwrite. For a fresh store, name an empty folder.`,
+  ];
 }
 
 /** Rejects arguments that work for a single server but would break the cluster, or make its report wrong. */

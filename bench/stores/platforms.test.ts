@@ -1,10 +1,11 @@
-// What differs on macOS and Windows, and behind a proxy.
+// Starting a store on machines that differ from a clean Linux: macOS, Windows, a proxy and existing data.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { inHomebrew } from '../../drivers/store/homebrew.js';
+import type { PlannedCluster } from '../config/plan-cluster.js';
 import type { PlannedFault } from '../faults/planned-fault.js';
 import { withFolder } from '../testing/run-rkv.js';
 import { checkLaunch } from './check-launch.js';
@@ -44,6 +45,14 @@ test('a pause is refused on Windows only', async () => {
   expect((await checkLaunch(plan, 'win32')).problems[0]?.message).toContain('Windows cannot pause');
   expect((await checkLaunch(plan, 'darwin')).problems).toEqual([]);
 });
+
+test('a --data-dir that holds a cluster gets a warning', () =>
+  withFolder(async (dataDir) => {
+    const plan = { faults: [], cluster: { dataDir } as PlannedCluster };
+    expect((await checkLaunch(plan)).notes).toEqual([]);
+    await mkdir(join(dataDir, 'node1'));
+    expect((await checkLaunch(plan)).notes).toEqual([expect.stringContaining('can overwrite')]);
+  }));
 
 test('the nodes of a store bypass a proxy', () => {
   const nodes = [{ host: '198.18.0.1', port: 1, peerPort: 2 }];

@@ -58,6 +58,7 @@ const outward: Record<Kind, string[]> = {
     '--innodb-data-file-path=a:1M;../../PROD:1M',
     '--wsrep-cluster-address=gcomm://PROD',
     '--init-file=PROD',
+    '--plugin-mysqlx-bind-address=PROD',
   ],
   etcd: ['-data-dir /PROD', '--wal-dir=/PROD', '--discovery-srv PROD', '--listen-metrics-urls http://PROD'],
   memcached: [

@@ -41,5 +41,7 @@ export function isolateMysql(args: readonly string[]): Isolation {
 function reachesOutside({ name: written, isShort, value = '' }: Option, name: string): boolean {
   if (isShort) return outwardLetters.includes(written) || (written === 't' && outsidePath.test(value));
   if (name !== '' && outward.some((one) => one.startsWith(name))) return true;
-  return outwardFamily.test(name) || (outsidePath.test(value) && !onlyRead.test(name));
+  return (
+    outwardFamily.test(name.replace(/^plugin-/, '')) || (outsidePath.test(value) && !onlyRead.test(name))
+  );
 }
