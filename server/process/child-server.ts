@@ -165,7 +165,7 @@ export class ChildServer {
   /** Lets the server finish in-flight requests. Resolves when it is done, has exited or has timed out. */
   async drain(): Promise<void> {
     if (this.#hasExited) return;
-    this.#process.kill('SIGCONT');
+    this.#resume();
     this.send({ kind: 'drain' });
     await this.report('drained', drainedTimeoutMs).catch(() => {});
   }
@@ -176,9 +176,14 @@ export class ChildServer {
     this.#process.kill('SIGTERM');
     const timer = setTimeout(() => this.#process.kill('SIGKILL'), stopTimeoutMs);
     // A process paused by SIGSTOP only handles SIGTERM once it resumes.
-    this.#process.kill('SIGCONT');
+    this.#resume();
     await this.#exit;
     clearTimeout(timer);
+  }
+
+  /** Windows cannot pause a process, and Node.js rejects the signal there. */
+  #resume(): void {
+    if (process.platform !== 'win32') this.#process.kill('SIGCONT');
   }
 
   #next(): Promise<ServerMessage> {
