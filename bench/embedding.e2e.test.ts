@@ -79,7 +79,7 @@ test('a run that is aborted resolves with complete files, and leaves nothing beh
 const listeners = () => process.eventNames().map((name) => [name, process.listenerCount(name)]);
 const before = JSON.stringify(listeners());
 const ends = [];
-for (const driver of [new URL('./config/driver.js', import.meta.url), 'null', { name: 'own', open: () => ({ run: () => ({ kind: 'ok' }) }) }]) {
+for (const driver of [new URL('./driver.js', import.meta.url), 'null', { name: 'own', open: () => ({ run: () => ({ kind: 'ok' }) }) }]) {
   const interruption = new AbortController();
   const onWindow = () => interruption.abort();
   const { results, folder } = await runBench({ driver, operations: { get: 1 }, reportInterval: '100ms' }, { signal: interruption.signal, onWindow });
