@@ -2,9 +2,11 @@
 // handles no signals and never exits the process.
 import { fileURLToPath } from 'node:url';
 import { ConfigurationError } from '../platform/configuration-error.js';
+import type { Conclusion } from '../results/checks.js';
 import type { Results } from '../results/schema.js';
 import type { Driver } from './config/driver.js';
 import type { BenchConfigInput } from './config/schema.js';
+import { concludeRun } from './judge/conclude-run.js';
 import type { WindowFigures } from './report/sinks/index.js';
 import { prepareRun } from './run/prepare-run.js';
 import { runBench as runPlan } from './run/run-bench.js';
@@ -27,7 +29,7 @@ export interface EmbeddedOptions {
 
 export interface EmbeddedRun {
   /** The content of `results.json`. */
-  results: Results;
+  results: Results & { conclusion: Conclusion };
   /** The folder that contains the run's files. */
   folder: string;
 }
@@ -62,7 +64,7 @@ export async function runBench(
     sinks: onWindow === undefined ? [] : [{ name: 'onWindow', window: onWindow, end: async () => {} }],
   });
   if (outcome === undefined) throw signal.reason;
-  return outcome;
+  return { ...outcome, results: { ...outcome.results, conclusion: concludeRun(outcome.results) } };
 }
 
 async function prepare(given: EmbeddedConfig | string) {

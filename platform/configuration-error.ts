@@ -1,4 +1,5 @@
 // The error for an invalid configuration. It lists all problems, and is thrown before anything starts.
+import { redactAll } from './redact.js';
 import { RkvError } from './rkv-error.js';
 
 export interface ConfigurationProblem {
@@ -16,7 +17,7 @@ export class ConfigurationError extends RkvError {
   readonly problems: readonly ConfigurationProblem[];
 
   constructor(problems: readonly ConfigurationProblem[] | string) {
-    const list = typeof problems === 'string' ? [{ path: '', message: problems }] : problems;
+    const list = typeof problems === 'string' ? [{ path: '', message: problems }] : problems.map(redacted);
     super(list.map(describe).join('\n'));
     this.problems = list;
   }
@@ -24,4 +25,14 @@ export class ConfigurationError extends RkvError {
 
 function describe(problem: ConfigurationProblem): string {
   return problem.path === '' ? problem.message : `${problem.path}: ${problem.message}`;
+}
+
+/** An invalid value may contain a secret, and the message may quote it. */
+function redacted(problem: ConfigurationProblem): ConfigurationProblem {
+  const { found, message } = problem;
+  if (found === undefined) return problem;
+  const shown = redactAll(found);
+  return shown === found
+    ? problem
+    : { ...problem, found: shown, message: message.replaceAll(found, () => shown) };
 }

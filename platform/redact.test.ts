@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { redactCommand, redactText } from './redact.js';
+import { redactCommand, redactEchoes, redactText } from './redact.js';
 
 /** Places where users put secrets. `S` is the placeholder for the secret. */
 const texts = [
@@ -26,6 +26,10 @@ const texts = [
   'sshpass -p S ssh db1 reboot',
   'redis-cli -p 6379 auth bench S',
   'redis-cli config set requirepass S',
+  'redis --user app on >S ~* +@all',
+  'redis --user app on >first +get <S',
+  `>>> 'user "app" "on" ">S" "+nope"'`,
+  'sentinel auth-pass mymaster S',
   "ALTER USER bench PASSWORD 'S'",
 ];
 const commands = [
@@ -42,6 +46,7 @@ const commands = [
   ['CONFIG', 'SET', 'requirepass', 'S'],
   ['ACL', 'SETUSER', 'bench', 'on', '>S'],
   ['CREATE', 'USER', 'bench', 'IDENTIFIED', 'BY', "'S'"],
+  ['--user', 'app', 'on', '>first', '~*', '>S'],
   ['mysqladmin', '-pS', 'shutdown'],
   ['etcdctl', '--user=root:S', 'move-leader'],
   ['vault', '--token', 'two S'],
@@ -72,6 +77,12 @@ describe('a secret', () => {
     );
   });
 
+  test('is redacted where the command prints it', () => {
+    const command = ['sh', '-c', 'TOKEN="s3cr€t" x.sh --password (a+b)*', '-a'];
+    const output = Buffer.concat([Buffer.from('got s3cr€t and (a+b)* '), Buffer.of(0xff)]);
+    expect(redactEchoes(command, output).toString('latin1')).toBe('got (not kept) and (not kept) \xff');
+  });
+
   test('is recognized by its format alone', () => {
     expect(redactText('/hooks/T0A1b2C3d4E5f6G7h8I9j0')).toBe('/hooks/(not kept)');
     expect(redactText('eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxIn0.c2ln')).toBe('(not kept)');
@@ -87,6 +98,7 @@ test.each([
   'iptables -A INPUT -p tcp --dport 7001 -j DROP',
   'pass through the author key',
   'mysql -h 127.0.0.1 -P 3306 --port=3306',
+  'SELECT * FROM user WHERE age >5',
   'GET token:{key}',
   'GET auth:user:{key}',
   'WRONGPASS invalid username-password pair',

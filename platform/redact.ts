@@ -8,10 +8,13 @@ export const redactedMarker = '(not kept)';
 const names =
   'pass(?:word|wd|phrase|code)?|pwd|secret|token|jwt|credentials?|cookie|signature|sig|auth(?:orization)?|session[-_]?id|(?:api|app|application|auth|access|account|license|master|private|secret|subscription)[-_]?key|\\bx-[\\w-]{0,60}key';
 const secretName = new RegExp(`(?:${names})$`, 'i');
+const secretParameter = new RegExp(`((?:${names})\\s*=\\s*)(?:'[^']*'|[^&\\s]*)`, 'gi');
 
 /** Excludes placeholders such as `{value}` and key templates such as `auth:user:{key}`. */
 const noPlaceholder = `(?!["']?\\{[a-z][^\\s"']*\\}|[\\w:.-]*\\{key\\b)`;
 const word = `(?:"[^"]*"|'[^']*'|[^\\s"']+)`;
+/** A rule of a Redis ACL, such as `on`, `~*` or `+@all`. */
+const aclRule = `["']?(?:on|off|(?:reset|all|no)[a-z]*|[~&%+<>#!(-]\\S*|kept\\))["']?`;
 
 /** Patterns that precede a secret in a command. */
 const leads = [
@@ -27,9 +30,12 @@ const leads = [
   '\\b(?:mysql|mariadb)[\\w-]*\\s(?:.*\\s)?-p(?!\\d{1,5}(?!\\S))',
   '\\bsshpass\\s+-p\\s*',
   // Redis: AUTH user password, CONFIG SET requirepass password, ACL SETUSER user >password
-  `(?:^|(?:-cli|\\bhello|\\bmigrate)\\s(?:.*\\s)?)auth2?\\s+(?!fail|error|required)(?:${word}\\s+)?`,
+  `(?:^["']?|(?:-cli|\\bhello|\\bmigrate)\\s(?:.*\\s)?)auth2?\\s+(?!fail|error|required)(?:${word}\\s+)?`,
   '\\b(?:requirepass|masterauth)\\s+',
-  '\\bsetuser\\s.*\\s["\']?>',
+  '\\bsetuser\\s.*\\s["\']?[<>#!]',
+  // The same rules in a server's arguments and configuration: --user app on >password
+  `\\buser\\s+\\S+\\s+(?:${aclRule}\\s+)*["']?[<>#!](?![=>])`,
+  '\\bauth-pass\\s+\\S+\\s+',
   // SQL: PASSWORD 'password', IDENTIFIED BY 'password'
   `\\b(?:password|identified\\s+(?:with\\s+\\S+\\s+)?by)\\s+(?=')`,
 ].join('|');
@@ -47,7 +53,7 @@ const patterns: readonly (readonly [RegExp, string])[] = [
   // password=value, "token": "value", X-Api-Key: value
   [
     new RegExp(
-      `((?:${names})["']?\\s*[=:]\\s*)(?!\\s*(?:bearer|basic|digest|apikey)\\s|\\(not kept\\))${noPlaceholder}("[^"]*"|'[^']*'|[^\\s"'&;,]+)`,
+      `((?:${names})["']?\\s*[=:]\\s*)(?!\\s*(?:bearer|basic|digest|apikey)\\s|\\(not (?:kept|shown)\\))${noPlaceholder}("[^"]*"|'[^']*'|[^\\s"'&;,]+)`,
       'gi',
     ),
     `$1${redactedMarker}`,
@@ -60,7 +66,7 @@ const patterns: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Whether an option or header with this name holds a secret. The path of a password file is not a secret. */
-export function isSecretName(name: string): boolean {
+function isSecretName(name: string): boolean {
   return secretName.test(name);
 }
 
@@ -80,4 +86,118 @@ export function redactCommand(words: readonly string[]): string[] {
     const isOwn = at >= 0 && !/\s/.test(one.slice(0, at));
     return isOwn ? `${one.slice(0, at)}${redactedMarker}` : redactText(one);
   });
+}
+
+/**
+ * Redacts a URL for use in messages. A port that is not a number is redacted too, because it may be a
+ * password.
+ */
+export function redactUrl(text: string): string {
+  return text
+    .replace(secretParameter, '$1(not shown)')
+    .replace(/(:\/\/[^/@]*?:).*@/s, '$1(not shown)@')
+    .replace(/^(?![^/@]*:\/\/)([^/@:]*:).*@/s, '$1(not shown)@')
+    .replace(
+      /^((?:nats|tls|(?:rediss?|valkeys?)(?:[+-]sentinel)?|unix|https?):\/\/)[^/@:]*@/i,
+      '$1(not shown)@',
+    )
+    .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');
+}
+
+/**
+ * Removes the credentials from a list of NATS URLs. A password may contain any character, so everything before the last @ is
+ * removed.
+ */
+export function redactNatsUrls(url: string): string {
+  return url
+    .split(/,(?=\s*(?:nats|tls):\/\/)/i)
+    .map((one) => one.replace(/^(\s*[a-z]+:\/\/)?.*@/is, '$1'))
+    .join(',');
+}
+
+/** A shorter secret would also match unrelated text. */
+const echoedLengthMin = 4;
+
+/** Redacts the secrets of a command's arguments where its output repeats them. All other bytes stay as they are. */
+export function redactEchoes(words: readonly string[], output: Buffer): Buffer {
+  const secrets = redactCommand(words).flatMap((shown, index) => {
+    const kept = shown.split(redactedMarker).map((part) => part.replace(/[^\w\s]/g, '\\$&'));
+    return new RegExp(`^${kept.join('["\']?(.*?)["\']?')}$`, 's').exec(words[index]!)?.slice(1) ?? [];
+  });
+  const redacted = secrets
+    .filter((secret) => secret.length >= echoedLengthMin)
+    .reduce(
+      (text, secret) => text.replaceAll(Buffer.from(secret).toString('latin1'), redactedMarker),
+      output.toString('latin1'),
+    );
+  return Buffer.from(redacted, 'latin1');
+}
+
+/** Redacts any text: it finds the URLs in it, and then the other secrets. */
+export function redactAll(text: string): string {
+  return redactText(redactUrlsIn(text.split(/[\s,;]/), text));
+}
+
+/**
+ * Redacts what an error message quotes from the command line `words`. The rest of the message stays as it is, because
+ * its advice may look like a secret, as in `redis://user:password@host`.
+ */
+export function redactQuoted(words: readonly string[], message: string): string {
+  const phrases = words.filter((word) => /[\s=]/.test(word)).map((word) => word.replace(/^--[\w-]+=/, ''));
+  return phrases.reduce(
+    (text, one) => text.replaceAll(one, () => redactAll(one)),
+    redactUrlsIn(words, message),
+  );
+}
+
+function redactUrlsIn(words: readonly string[], message: string): string {
+  const urls = words.flatMap((word) => /[a-z][\w+.-]*:\/\/.*/is.exec(word) ?? []);
+  return urls.reduce((text, url) => {
+    // Match from the second slash of `://`, because a URL that was normalized as a file path has only one
+    // slash left.
+    const [given, shown] = [url, redactUrl(url)].map((one) => one.slice(url.indexOf('://') + 2));
+    return text.replaceAll(given!, () => shown!);
+  }, message);
+}
+
+type Options = Record<string, unknown>;
+
+/** Returns the options with every secret value replaced, at any depth. */
+export function redactOptions(options: Options): Options {
+  return Object.fromEntries(
+    Object.entries(options).map(([name, value]) => [
+      name,
+      isSecretName(name) && typeof value !== 'boolean' ? redactedMarker : redactValue(value),
+    ]),
+  );
+}
+
+function redactValue(value: unknown): unknown {
+  if (typeof value === 'string') return redactText(value);
+  if (Array.isArray(value)) return value.map(redactValue);
+  return isOptions(value) ? redactOptions(value) : value;
+}
+
+/**
+ * Splits redacted options into `kept`, the options that are still usable, and `missing`, the paths of the
+ * options that the user must set again.
+ */
+export function keptOptions(options: Options, within = ''): { kept: Options; missing: string[] } {
+  const kept: Options = {};
+  const missing: string[] = [];
+  for (const [name, value] of Object.entries(options)) {
+    // A string may be partly redacted, as in `/kv/{key}?token=(not kept)`.
+    if (!isOptions(value) && JSON.stringify(value ?? null).includes(redactedMarker))
+      missing.push(`${within}${name}`);
+    else if (isOptions(value)) {
+      const inner = keptOptions(value, `${within}${name}.`);
+      kept[name] = inner.kept;
+      missing.push(...inner.missing);
+    } else kept[name] = value;
+  }
+  return { kept, missing };
+}
+
+function isOptions(value: unknown): value is Options {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

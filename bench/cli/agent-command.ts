@@ -1,16 +1,11 @@
 // `rkv agent` generates load for benchmarks that are started on other machines, one at a time, until it is
 // stopped.
+
 import { once } from 'node:events';
 import { hostname } from 'node:os';
 import type { CommandModule } from 'yargs';
-import {
-  Agent,
-  connectNats,
-  leaveNats,
-  natsUrl,
-  redactUrl,
-  untilDisconnected,
-} from '../load/agents/index.js';
+import { redactNatsUrls } from '../../platform/redact.js';
+import { Agent, connectNats, leaveNats, natsUrl, untilDisconnected } from '../load/agents/index.js';
 import { untilInterrupted } from '../run/interruption.js';
 
 interface AgentArguments {
@@ -52,7 +47,7 @@ async function serve({ nats, name }: AgentArguments): Promise<void> {
   const note = (line: string): void => console.log(line);
   const connection = await connectNats({ url, name: `rkv agent ${name}`, note });
   const agent = new Agent({ connection, name, folder: process.cwd(), note });
-  note(`Agent ${name} is waiting for runs at ${redactUrl(url)}; stop it with Ctrl-C.`);
+  note(`Agent ${name} is waiting for runs at ${redactNatsUrls(url)}; stop it with Ctrl-C.`);
   await untilInterrupted(async (signal) => {
     await Promise.race([once(signal, 'abort'), untilDisconnected(connection, url)]);
     await agent.leave();

@@ -12,6 +12,7 @@ import type { PlannedStep } from '../config/plan-operations.js';
 import { redactedCommands, redactPlan, withWrittenCommand } from '../config/redact-plan.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import { prepareTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
+import { checkPort } from '../report/live/open-page.js';
 import { checkRun } from '../run/check-run.js';
 import { prepareRun } from '../run/prepare-run.js';
 import { commandText } from '../workload/custom-commands/command-template.js';
@@ -36,6 +37,7 @@ export const checkCommand: CommandModule<object, CheckArguments> = {
 async function check(given: CheckArguments): Promise<number> {
   try {
     const config = await ResolvedConfig.from(given.file ?? given.config);
+    checkPort(given.ui ?? '', '--ui');
     const series = testSeriesOf(config, given);
     const runs =
       series === undefined ? [await prepareRun(config, given)] : await prepareTests(series, () => {});

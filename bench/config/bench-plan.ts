@@ -5,6 +5,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
+import { redactUrl } from '../../platform/redact.js';
+import { formatDurationMs } from '../../results/text/formats.js';
 import type { PlannedFault } from '../faults/index.js';
 import { planFaults } from '../faults/plan-faults.js';
 import { parseThreshold, type Threshold } from '../judge/threshold.js';
@@ -38,7 +40,8 @@ import { type PlannedVerification, planVerification, verificationProblems } from
 import type { BenchConfig, BenchConfigInput } from './schema.js';
 import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
-import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddress } from './store-url.js';
+import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
+import { waitMsMax } from './time-schema.js';
 
 export type { PlannedCluster };
 
@@ -196,7 +199,7 @@ export function resolveStorePlan(
   plan.verify = problems.length > 0 ? undefined : planVerification(settings.verify, plan, driver);
   problems.push(...verificationProblems(plan, driver), ...ttlProblems(plan, driver));
   if (problems.length === 0) problems.push(...ownPutsProblems(plan, driver));
-  problems.push(...algorithmProblems(plan), ...intervalProblems(plan));
+  problems.push(...algorithmProblems(plan), ...intervalProblems(plan), ...lateFaultProblems(plan));
   if (problems.length > 0) throw new ConfigurationError(problems);
   return plan;
 }
@@ -292,7 +295,7 @@ function readEndpoints(
     const address = isStoreUrl(text) ? parseStoreUrl(text) : parseEndpoint(text);
     const refuse = (message: string): [] => {
       const expected = 'for example 127.0.0.1:6379';
-      problems.push({ path: 'endpoint', message, found: redactStoreUrl(text), expected });
+      problems.push({ path: 'endpoint', message, found: redactUrl(text), expected });
       return [];
     };
     if (typeof address === 'string') return refuse(address);
@@ -301,9 +304,7 @@ function readEndpoints(
       // A bare socket path does not select a driver.
       const drivers = new Set([first.driver, address.driver].filter(Boolean));
       if (drivers.size > 1 || !isDeepStrictEqual(first.settings, address.settings))
-        return refuse(
-          `"${redactStoreUrl(text)}" differs from the first endpoint in more than its host and port`,
-        );
+        return refuse(`"${redactUrl(text)}" differs from the first endpoint in more than its host and port`);
     }
     const more = 'settings' in address ? (address.moreEndpoints ?? []) : [];
     return [{ host: address.host, port: address.port }, ...more];
@@ -314,7 +315,7 @@ function readEndpoints(
 /** Parses `host:port`, with IPv6 addresses in brackets. Returns an error message if the text is invalid. */
 export function parseEndpoint(text: string): { host: string; port: number } | string {
   const match = /^(\[[0-9a-fA-F:.]+\]|[^:\s]+):(\d{1,5})$/.exec(text.trim());
-  const shown = redactStoreUrl(text);
+  const shown = redactUrl(text);
   if (match === null)
     return `"${shown}" is not host:port; for example 127.0.0.1:6379 or [::1]:6379, or a URL such as redis://user:password@host`;
   const [, host = '', digits = ''] = match;
@@ -408,4 +409,11 @@ function intervalProblems({ reportIntervalMs, durationMs }: BenchPlan): Configur
   if (reportIntervalMs < 10) return [{ path, message: 'must be at least 10ms' }];
   if (!Number.isFinite(durationMs) || durationMs / reportIntervalMs <= windowsMax) return [];
   return [{ path, message: `makes more than ${windowsMax} reporting windows; use a longer interval` }];
+}
+
+/** Random faults are spread over the whole run, so they can be later than any time in the configuration. */
+function lateFaultProblems({ faults }: BenchPlan): ConfigurationProblem[] {
+  if (faults.every(({ atMs }) => atMs <= waitMsMax)) return [];
+  const message = `must start within the first ${formatDurationMs(waitMsMax)} of the run; give the random faults a duration`;
+  return [{ path: 'faults', message }];
 }

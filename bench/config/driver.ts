@@ -200,6 +200,11 @@ export interface Driver {
    * shown.
    */
   open?(workerId: number, options: WorkerOptions): Session | Promise<Session>;
+  /**
+   * Throws if the driver would reject these settings or commands, whatever the store. It must not connect. `rkv bench
+   * check` calls it, and so does a run before it starts or writes anything.
+   */
+  check?(context: TicketedContext): void;
   /** Opens a connection for inspecting and cleaning up the store before and after the load, and for `--dry-run`. */
   openMaintenance?(options: DriverOptions): Promise<StoreMaintenance>;
   /**
@@ -323,6 +328,8 @@ export interface TicketedOperation {
    * `slots`.
    */
   readonly commands?: readonly StoreCommand[];
+  /** Set if the commands come from a trace. Their arguments are real, so only the store can tell whether they fit together. */
+  readonly isCaptured?: true;
   /**
    * The user's rules for counting replies. The load loop applies the rules for errors and for `missing`. The
    * driver must apply the rule for `zero`, which matches an integer reply of 0.

@@ -4,7 +4,11 @@
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
 import { formatDurationMs } from '../../results/text/formats.js';
-import { type CommandTemplate, parseCommand } from '../workload/custom-commands/command-template.js';
+import {
+  type CommandTemplate,
+  commandText,
+  parseCommand,
+} from '../workload/custom-commands/command-template.js';
 import { getOrPut, isGetOrPut, stepsOf } from '../workload/custom-commands/get-or-put.js';
 import { type Outcomes, outcomeProblem, withReportedCodes } from '../workload/custom-commands/outcomes.js';
 import {
@@ -211,7 +215,7 @@ export function readCommand(
     };
   } catch (error) {
     const message = `${name}: ${(error as Error).message}`;
-    problems.push({ path: 'command', message, found: JSON.stringify(written) });
+    problems.push({ path: 'command', message, found: JSON.stringify(commandText(written)) });
     // Return an empty command so that the rest of the plan is still validated.
     return { commands: [], fields: [], written };
   }

@@ -2,8 +2,9 @@
 // else, so a load whose keys are not certain is rejected with the way to name them.
 import { isDeepStrictEqual } from 'node:util';
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
+import { redactText } from '../../platform/redact.js';
 import { oneLine } from '../../results/format.js';
-import { type CommandPart, keySlot } from '../workload/custom-commands/command-template.js';
+import { type CommandPart, commandText, keySlot } from '../workload/custom-commands/command-template.js';
 import { readWords } from '../workload/custom-commands/read-words.js';
 import { onlyReads } from '../workload/custom-commands/written-words.js';
 import { describeSpec, type GeneratorSpec, type OperationOrder } from '../workload/generators/index.js';
@@ -19,7 +20,6 @@ import {
   readCommand,
   readGenerator,
 } from './plan-operations.js';
-import { redactWrittenCommand } from './redact-plan.js';
 import type { BenchConfig } from './schema.js';
 
 interface Load extends Pick<PlannedPreload, 'keyGenerator' | 'valueGenerator'> {
@@ -134,7 +134,7 @@ function everyKey(uses: readonly { keyGenerator: GeneratorSpec }[]): GeneratorSp
 }
 
 function cannotTell({ written = '' }: PlannedCommand, driver: Driver): string {
-  const shown = oneLine(redactWrittenCommand(written), 200);
+  const shown = oneLine(redactText(commandText(written)), 200);
   return `cannot tell what to write for "${shown}"; give --preload a command that writes one record, such as '${exampleOf(driver)}'`;
 }
 

@@ -1,6 +1,7 @@
 // One entry for each field of `config` in results.json: how it is written from the plan, whether the workload hash
 // covers it, how a comparison shows it, and what a replay does with it. A field or a flag without an entry does not
 // compile. The hash of a sweep covers these fields in this order, so a new field must be undefined unless it is set.
+import { redactOptions } from '../../platform/redact.js';
 import type { Results } from '../../results/schema.js';
 import { describeSpec, type GeneratorSpec } from '../workload/generators/index.js';
 import type { BenchPlan } from './bench-plan.js';
@@ -16,7 +17,6 @@ import {
   thinkTimeInput,
 } from './replayed-input.js';
 import type { BenchConfigInput } from './schema.js';
-import { redactOptions } from './secret-options.js';
 
 type Config = Results['config'];
 

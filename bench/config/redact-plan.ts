@@ -1,12 +1,18 @@
 // Redacts the credentials in the options, headers, paths and commands of a plan, before it is stored or printed.
 
-import { redactCommand, redactedMarker, redactText } from '../../platform/redact.js';
+import {
+  redactAll,
+  redactCommand,
+  redactedMarker,
+  redactNatsUrls,
+  redactOptions,
+  redactText,
+} from '../../platform/redact.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
 import { commandText } from '../workload/custom-commands/command-template.js';
 import type { BenchPlan } from './bench-plan.js';
 import type { PlannedCommand } from './plan-operations.js';
-import { redactOptions } from './secret-options.js';
 
 /** The plan as `bench check --json` prints it. */
 export function redactPlan(plan: BenchPlan): object {
@@ -27,7 +33,7 @@ export function redactPlan(plan: BenchPlan): object {
     setup: setup?.map(storeCommand),
     teardown: teardown?.map(storeCommand),
     faults: plan.faults.map(redactFault),
-    agents: redactStrings(plan.agents),
+    agents: plan.agents && { ...plan.agents, nats: plan.agents.nats && redactNatsUrls(plan.agents.nats) },
     serverMetrics: redactStrings(plan.serverMetrics),
     sinks: plan.sinks.map((sink) => ('url' in sink ? redactStrings(sink) : sink)),
     driverOptions: redactOptions(plan.driverOptions),
@@ -50,7 +56,15 @@ export function withWrittenCommand<T extends { command?: PlannedCommand }>({
   ...one
 }: T): Omit<T, 'command'> & { command?: WrittenCommand } {
   if (command?.written === undefined) return one;
-  return { ...one, command: redactStrings(command.written) as WrittenCommand };
+  return { ...one, command: redactWords(command.written) };
+}
+
+/** In a list of words, a secret is recognized by the words before it. */
+function redactWords(written: WrittenCommand): WrittenCommand {
+  if (typeof written === 'string') return redactText(written);
+  return written.every((one) => typeof one === 'string')
+    ? redactCommand(written)
+    : written.map(redactCommand);
 }
 
 /** Joins a store command into one string and redacts the arguments of AUTH and similar commands. */
@@ -87,7 +101,7 @@ export function redactFault(fault: PlannedFault): PlannedFault {
 
 /** Redacts secrets inside strings, such as a token in a URL's query. */
 function redactStrings(value: unknown): unknown {
-  if (typeof value === 'string') return redactText(value);
+  if (typeof value === 'string') return redactAll(value);
   if (Array.isArray(value)) return value.map(redactStrings);
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, redactStrings(one)]));

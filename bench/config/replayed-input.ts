@@ -1,11 +1,11 @@
 // Converts recorded settings back to configuration syntax, where that takes more than a change of unit.
+import { keptOptions } from '../../platform/redact.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchFlags } from './flags.js';
 import type { PlannedCluster } from './plan-cluster.js';
 import type { PlannedStep } from './plan-operations.js';
 import { driverOfStore } from './plan-store.js';
 import type { BenchConfigInput } from './schema.js';
-import { keptOptions } from './secret-options.js';
 import { withoutAddress } from './store-options.js';
 import { driverOfUrl } from './store-url.js';
 

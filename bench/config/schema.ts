@@ -5,7 +5,15 @@ import { faultKinds, faultsMax, parseFaultText, randomKinds } from '../faults/in
 import { expectations } from '../verify/index.js';
 import { outcomeKinds } from '../workload/custom-commands/outcomes.js';
 import { arrivalModels, limitPolicies } from '../workload/schedule/index.js';
-import { durationMs, mode, modeByFlag, phaseMs } from './time-schema.js';
+import {
+  durationMs,
+  durationOrZeroMs,
+  longDurationMs,
+  mode,
+  modeByFlag,
+  phaseMs,
+  timeoutMs,
+} from './time-schema.js';
 
 /**
  * A generator as a list (`['uniform_int', 100000]`), an object (`{ type: 'uniform_int', max: 100000 }`) or a
@@ -82,7 +90,7 @@ const ttl = z
   .string({ error: ttlUnit })
   .regex(/[a-z]/i, ttlUnit)
   .transform((text): string | number => text)
-  .pipe(durationMs);
+  .pipe(longDurationMs);
 const node = z.union([name, count]);
 const words = z.array(name).min(1).max(256);
 /**
@@ -105,7 +113,7 @@ const fault = z.strictObject({
   timeout: durationMs.optional(),
   /** For `delay`: the time added to each round trip, and by how much it varies in both directions. */
   latency: durationMs.optional(),
-  jitter: phaseMs.optional(),
+  jitter: durationOrZeroMs.optional(),
   /** For `random`: the kinds to choose from (default: kill, pause and partition, where the store has them). */
   kinds: z.array(z.enum(randomKinds)).min(1).optional(),
   /** The fault's name in charts and reports. */
@@ -213,7 +221,9 @@ const settings = {
    * The length of the measured phase. With `infinity`, the phase ends only when the operation limit is
    * reached or the keys run out.
    */
-  duration: z.union([z.literal('infinity').transform(() => Number.POSITIVE_INFINITY), durationMs]).optional(),
+  duration: z
+    .union([z.literal('infinity').transform(() => Number.POSITIVE_INFINITY), longDurationMs])
+    .optional(),
   /**
    * A predefined workload such as `ycsb-a`, or `ycsb-a:1000000` with a record count. Other keys override it.
    */
@@ -337,7 +347,7 @@ const settings = {
   /** Faults to inject. See docs/reference/faults.md. */
   faults: z.array(fault).max(faultsMax).optional(),
   /** An operation that takes longer fails with the code `timeout`. */
-  timeout: durationMs.optional(),
+  timeout: timeoutMs.optional(),
   /** Writes <op>_single.csv with one row per successful operation (default: on for the bundled cluster). */
   raw: z.boolean().optional(),
   /** Records operations.trace, which `rkv bench replay` repeats with the same timing. */

@@ -8,20 +8,41 @@ const writtenDuration = z
   .union([z.number(), z.string()])
   .describe('500ms, 5s, 10m or 1h; a number without a unit is minutes, as in basho_bench: 5 is five minutes');
 
-/** A positive duration, parsed to milliseconds. */
-export const durationMs = spanMs({ mayBeZero: false });
+const dayMs = 24 * 3_600_000;
+
+/** A timer of 2^31 ms (24.8 days) or more fires at once, so no single wait may be longer than this. */
+export const waitMsMax = 24 * dayMs;
+
+/** A positive duration that one timer waits for, parsed to milliseconds. */
+export const durationMs = spanMs({ mayBeZero: false, maxMs: waitMsMax });
+export const durationOrZeroMs = spanMs({ mayBeZero: true, maxMs: waitMsMax });
+
+/** Some deadlines are a multiple of the timeout. */
+export const timeoutMs = spanMs({ mayBeZero: false, maxMs: 7 * dayMs });
+
+/** No timer waits for a phase, a stage or a TTL. Their limit keeps times in microseconds exact. */
+const longMsMax = 25_000 * dayMs;
+export const longDurationMs = spanMs({ mayBeZero: false, maxMs: longMsMax });
 
 /** The duration of an optional phase, which may be zero. */
-export const phaseMs = spanMs({ mayBeZero: true });
+export const phaseMs = spanMs({ mayBeZero: true, maxMs: longMsMax });
 
-function spanMs({ mayBeZero }: { mayBeZero: boolean }) {
+function spanMs({ mayBeZero, maxMs }: { mayBeZero: boolean; maxMs: number }) {
   return writtenDuration.transform((value, context) => {
     const parsed = typeof value === 'number' ? value * 60_000 : parseDurationMs(value);
     if (parsed === 0 && mayBeZero) return 0;
-    if (typeof parsed === 'number' && parsed > 0 && parsed <= 2 ** 31 * 1000) return parsed;
-    const least = mayBeZero ? 'zero or longer' : 'longer than zero';
+    if (typeof parsed === 'number' && parsed > 0 && parsed <= maxMs) return parsed;
+    const isTooLong = typeof parsed === 'number' && parsed > maxMs;
+    const bound = isTooLong
+      ? `at most ${maxMs / dayMs} days`
+      : mayBeZero
+        ? 'zero or longer'
+        : 'longer than zero';
+    const unit = isTooLong && typeof value === 'number' ? ' minutes' : '';
     const message =
-      typeof parsed === 'string' ? parsed : `must be ${least}, got ${JSON.stringify(value)}; for example 5s`;
+      typeof parsed === 'string'
+        ? parsed
+        : `must be ${bound}, got ${JSON.stringify(value)}${unit}; for example 5s`;
     context.addIssue({ code: 'custom', message });
     return z.NEVER;
   });
@@ -34,8 +55,8 @@ const per = z.enum(['run', 'worker']).optional();
 
 /** A stage holds a rate, or ramps linearly from the previous rate (initially 0) to a new one. */
 const stage = z.union([
-  z.strictObject({ duration: durationMs, rate }),
-  z.strictObject({ duration: durationMs, rampTo: rate }),
+  z.strictObject({ duration: longDurationMs, rate }),
+  z.strictObject({ duration: longDurationMs, rampTo: rate }),
 ]);
 type Stage = z.input<typeof stage>;
 
@@ -72,7 +93,7 @@ const stages = z
 /** Changes the rate in equal steps, each lasting `every`. */
 const steps = z
   .strictObject({
-    steps: z.strictObject({ from: positiveRate, to: positiveRate, by: positiveRate, every: durationMs }),
+    steps: z.strictObject({ from: positiveRate, to: positiveRate, by: positiveRate, every: longDurationMs }),
     per,
   })
   .transform(({ steps: { from, to, by, every }, per: of }, context) => {
@@ -98,7 +119,7 @@ const steps = z
  */
 const spikes = z
   .strictObject({
-    spikes: z.strictObject({ base: rate, peak: positiveRate, every: durationMs, for: durationMs }),
+    spikes: z.strictObject({ base: rate, peak: positiveRate, every: longDurationMs, for: longDurationMs }),
     per,
   })
   .transform(({ spikes: { base, peak, every, for: lasting }, per: of }, context) => {
@@ -112,7 +133,10 @@ const spikes = z
 
 /** The rate is mean + amplitude * sin(2 pi t / period). */
 const sine = z
-  .strictObject({ sine: z.strictObject({ mean: positiveRate, amplitude: rate, period: durationMs }), per })
+  .strictObject({
+    sine: z.strictObject({ mean: positiveRate, amplitude: rate, period: longDurationMs }),
+    per,
+  })
   .transform(({ sine: { mean, amplitude, period }, per: of }, context) => {
     if (amplitude > mean) {
       const message = `must not be above the mean (${mean}), or the rate would be negative`;

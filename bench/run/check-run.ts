@@ -1,12 +1,79 @@
+// The checks of a plan that need no store. `run`, `run --dry-run` and `check` share them, so that they reject the same
+// configurations.
+import { ConfigurationError } from '../../platform/configuration-error.js';
+import { reasonOf } from '../../platform/rkv-error.js';
+import type { BenchPlan } from '../config/bench-plan.js';
+import { type Driver, type TicketedContext, ticketFailed } from '../config/driver.js';
+import type { PlannedCommand } from '../config/plan-operations.js';
 import { workloadHash } from '../config/workload-hash.js';
+import { loadGeneratorResources, resourcesOfPlan } from '../load/generator-resources.js';
+import { busyWorkers } from '../load/unmeasured-load.js';
+import { Workload } from '../load/workload.js';
 import { checkWorkload, type PreparedRun } from './prepare-run.js';
 import { RunFiles } from './run-files.js';
 
-/**
- * Makes the checks of a plan that read files but need no store. `run`, `run --dry-run` and `check` share them, so they
- * reject the same configurations. Resolves with the workload hash.
- */
-export async function checkRun({ plan }: Pick<PreparedRun, 'plan' | 'found'>): Promise<string> {
-  await RunFiles.check(plan);
-  return workloadHash(plan, await checkWorkload(plan));
+type CheckedRun = Pick<PreparedRun, 'plan' | 'found'>;
+
+/** Resolves with the workload hash. Rejects with a ConfigurationError. */
+export async function checkRun(run: CheckedRun): Promise<string> {
+  await RunFiles.check(run.plan);
+  return checkLoad(run);
+}
+
+/** Like `checkRun`, without the check of the results folder. */
+export async function checkLoad({ plan, found: { driver } }: CheckedRun): Promise<string> {
+  const digests = await checkWorkload(plan);
+  const { setup, preload, teardown } = plan;
+  const sending = (commands: readonly PlannedCommand[], concurrentWorkers: number): BenchPlan => ({
+    ...plan,
+    operations: commands.map((command, index) => ({ name: String(index), weight: 1, command })),
+    order: 'random',
+    concurrentWorkers,
+    threads: 1,
+    trace: undefined,
+    verify: undefined,
+  });
+  await askDriver(driver, plan, '');
+  if (setup?.length) await askDriver(driver, sending(setup, 1), 'setup');
+  if (preload?.command) await askDriver(driver, sending([preload.command], busyWorkers(plan)), 'preload');
+  if (teardown?.length) await askDriver(driver, sending(teardown, 1), 'teardown');
+  return workloadHash(plan, digests);
+}
+
+async function askDriver(driver: Driver, plan: BenchPlan, path: string): Promise<void> {
+  if (driver.check === undefined) return;
+  const context = await idleContext(plan);
+  try {
+    driver.check(context);
+  } catch (error) {
+    throw new ConfigurationError([{ path, message: reasonOf(error) }]);
+  }
+}
+
+/** Describes the load of the first thread, as a driver would see it. Nothing is ever submitted. */
+async function idleContext(plan: BenchPlan): Promise<TicketedContext> {
+  const { endpoints, connections, connectionsPerServer, timeoutMs, concurrentWorkers, ttlMs } = plan;
+  // One worker or several is all that a check depends on, and each worker costs memory.
+  const workerIds = concurrentWorkers > plan.threads ? [1, 1 + plan.threads] : [1];
+  const { operations, keys, values, keyIntegers, fields, traced } = new Workload(
+    { ...plan, driver: { name: plan.driver }, thread: 0, workerIds },
+    await loadGeneratorResources(resourcesOfPlan(plan)),
+  );
+  const nothing = (): void => {};
+  const settings = plan.driverOptions;
+  return {
+    options: { endpoints, connections, connectionsPerServer, timeoutMs, concurrentWorkers, ttlMs, settings },
+    workers: workerIds.length,
+    operations,
+    keys,
+    values,
+    keyIntegers,
+    slots: [keys, values, ...((traced ?? fields)?.slots ?? [])],
+    expected: values,
+    observe: plan.verify && nothing,
+    failure: () => ticketFailed,
+    arrived: nothing,
+    complete: nothing,
+    settled: nothing,
+  };
 }

@@ -16,7 +16,11 @@ import {
   settingFlags,
   settingOf,
 } from '../../config/flags.js';
+import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
+import { testSeriesOf } from '../../experiments/redis-benchmark-suite.js';
+import { checkLoad } from '../../run/check-run.js';
+import { prepareRun } from '../../run/prepare-run.js';
 import { runConfigured } from '../run-command.js';
 import { splitToolWords, type ToolName, toolNames, toolOf } from './tool-words.js';
 import { overridesLength, type Tool } from './translation.js';
@@ -74,9 +78,10 @@ async function runFrom({ tool: name, dryRun, ...flags }: FromArguments, words: s
   const asked = dryRun ? undefined : await first.askStore?.(withFlags(first.config, flags));
   const { config: translated, notes } = asked ?? first;
   const config = withFlags(translated, flags);
-  if (!flags.quiet) for (const note of notes) process.stderr.write(`${note}\n`);
+  for (const note of notes) process.stderr.write(`${note}\n`);
   const { configurationText } = await import('./configuration-text.js');
   if (dryRun) {
+    await checkTranslation(config, flags);
     process.stdout.write(configurationText(config));
     return ExitCode.success;
   }
@@ -85,6 +90,18 @@ async function runFrom({ tool: name, dryRun, ...flags }: FromArguments, words: s
       `Equivalent configuration, for rkv bench run --config FILE.yaml:\n\n${configurationText(config, redactText)}\n`,
     );
   return runConfigured(config, flags);
+}
+
+/** Rejects a configuration that `bench run` would reject, so that it is not saved for later. */
+async function checkTranslation(config: BenchConfigInput, flags: RunArguments): Promise<void> {
+  const resolved = await ResolvedConfig.from(config);
+  // Planning redis-benchmark's tests may ask the store whether it is a cluster, so one test stands in for them.
+  const [test] = testSeriesOf(resolved, flags)?.tests ?? [];
+  await checkLoad(
+    await prepareRun(resolved, test ? { ...flags, workload: test.workload } : flags, undefined, {
+      above: test ? { preload: false } : {},
+    }),
+  );
 }
 
 function toolHelp(name: string, { flags, example }: Tool): string {

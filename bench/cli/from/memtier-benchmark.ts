@@ -1,10 +1,22 @@
 // Translates the command line of memtier_benchmark. The flags that define the requests are translated in
 // memtier-load.ts.
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { reasonOf } from '../../../platform/rkv-error.js';
+import { counted } from '../../../results/format.js';
+import { startsStore } from '../../config/bench-plan.js';
 import type { BenchConfigInput } from '../../config/schema.js';
+import { prepareRun } from '../../run/prepare-run.js';
 import { MemtierLoad, memtierLoadFlags } from './memtier-load.js';
 import { redisAccess, redisAccessFlags } from './redis-access.js';
 import { bare, type FlagTable, GivenFlags, valued } from './tool-flags.js';
-import { pipelined, seedAdvice, settings, type Tool, type Translate } from './translation.js';
+import {
+  pipelined,
+  seedAdvice,
+  settings,
+  type Tool,
+  type Translate,
+  type Translation,
+} from './translation.js';
 
 const inReport = 'the report and the results folder contain this.';
 const reconnects = 'rkv reconnects automatically.';
@@ -122,7 +134,8 @@ const flags = {
 
 type Given = GivenFlags<typeof flags>;
 
-const translate: Translate = (words, overrides = {}) => {
+/** `shards` is undefined until the store has been asked. */
+function translateFor(words: readonly string[], overrides: BenchConfigInput, shards?: number): Translation {
   const given = new GivenFlags(flags, words, { tool: 'memtier_benchmark', style: 'getopt' });
   for (const word of given.words)
     given.refuse('command', `unexpected argument "${word}"; put a command in quotes`);
@@ -136,18 +149,42 @@ const translate: Translate = (words, overrides = {}) => {
   });
   const threads = given.number('threads', 4);
   const clients = threads * given.number('clients', 50);
-  const depth = given.number('pipeline', 1);
+  const pipeline = given.number('pipeline', 1);
+  // In cluster mode, a client has a connection to each shard, with its own pipeline and its own rate limit.
+  const depth = pipeline * (shards ?? 1);
   const config = settings({
     driver,
     ...pipelined(endpoint, { connections: clients, threads, depth }),
     ...access,
     threads: threads === 1 ? undefined : threads,
-    ...rateOf(given, depth),
+    ...rateOf(given, pipeline),
     ...new MemtierLoad(given, { clients, depth }, overrides).config(),
   });
   given.check();
-  return { config, notes: given.notes, secrets };
-};
+  if (!given.has('clusterMode') || driver !== 'redis') return { config, notes: given.notes, secrets };
+  const assumed =
+    shards === undefined
+      ? 'This configuration is for one shard; a run asks a running cluster for their number.'
+      : `This configuration is for ${counted(shards, 'shard')}.`;
+  const note = `With --cluster-mode, the pipeline and the rate of each client apply to each shard. ${assumed}`;
+  const askStore = async (final: BenchConfigInput) => translateFor(words, overrides, await askShards(final));
+  return { config, notes: [...given.notes, note], secrets, askStore };
+}
+
+/** Returns undefined for a store that rkv has yet to start. */
+async function askShards(config: BenchConfigInput): Promise<number | undefined> {
+  const { plan } = await prepareRun(config, {});
+  if (plan.driver !== 'redis' || startsStore(plan)) return undefined;
+  const { findMasters } = await import('../../../drivers/redis/redis.js');
+  const { endpoints, timeoutMs, driverOptions: settings } = plan;
+  const options = { endpoints, timeoutMs, settings, concurrentWorkers: 1, connections: 'shared' } as const;
+  const { masters } = await findMasters(options).catch((error: unknown) => {
+    throw new ConfigurationError(reasonOf(error));
+  });
+  return masters.length;
+}
+
+const translate: Translate = (words, overrides = {}) => translateFor(words, overrides);
 
 export const memtierBenchmarkTool: Tool = { flags, example: '--ratio=1:10 --test-time=30', translate };
 
@@ -160,10 +197,10 @@ function driverOf(given: Given): 'redis' | 'memcached' {
   return 'redis';
 }
 
-function rateOf(given: Given, depth: number): BenchConfigInput {
+function rateOf(given: Given, pipeline: number): BenchConfigInput {
   if (!given.has('rate')) return {};
   given.notes.push(
     'With a rate, rkv measures latency from the scheduled start of each request. memtier_benchmark does not, so it hides stalls (coordinated omission).',
   );
-  return { ratePerWorker: given.number('rate', 1000) / depth };
+  return { ratePerWorker: given.number('rate', 1000) / pipeline };
 }

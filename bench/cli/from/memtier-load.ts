@@ -208,7 +208,7 @@ export class MemtierLoad {
       );
     if (depth > 1 && this.#requests.length > 1)
       notes.push(
-        `A pipeline is ${depth} workers on one connection. Each sends the commands in order, so different commands interleave on the connection.`,
+        `A client is ${depth} workers that share its connections. Each sends the commands in order, so different commands interleave on a connection.`,
       );
   }
 }

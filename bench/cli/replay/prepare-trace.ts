@@ -13,7 +13,7 @@ import type { BenchConfigInput } from '../../config/schema.js';
 import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
 import { headerBytes } from '../../verify/index.js';
 import type { OpenSchedule } from '../../workload/schedule/index.js';
-import { preloadOf, type Trace, withExpiryCommands } from '../../workload/trace/index.js';
+import { hitRatios, preloadOf, type Trace, withExpiryCommands } from '../../workload/trace/index.js';
 import { readTrace, traceFormats } from './read-trace.js';
 
 interface TraceFlags extends BenchFlags {
@@ -31,6 +31,7 @@ const workersDefault = 64;
 const loadFlags = [
   'workload',
   'operations',
+  'command',
   'order',
   'keyGenerator',
   'valueGenerator',
@@ -116,9 +117,23 @@ export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): P
     verify: verify && { ...verify, keysAreBytes: true },
   };
   const notes = [...own.notes, ...prepared.notes, ...read.notes, ...ttlNotes, ...lengthenedNotes(plan)];
-  if (preloadsTraceKeys && preload === undefined)
-    notes.push('--preload has nothing to load: the trace reads no plain value before writing it.');
+  if (preloadsTraceKeys) notes.push(...preloadNotes(entries, preload));
   return { ...prepared, plan, notes };
+}
+
+/** A smaller difference between two hit ratios is not worth a warning. */
+const hitRatioTolerance = 0.01;
+
+function preloadNotes(entries: Trace, preload: Trace | undefined): string[] {
+  const { recorded = 0, replayed = 0 } = hitRatios(entries, preload) ?? {};
+  const [was, willBe] = [recorded, replayed].map((share) => `${(100 * share).toFixed(1)}%`);
+  if (Math.abs(recorded - replayed) > hitRatioTolerance)
+    return [
+      `${was} of the trace's reads hit, but ${willBe} will hit unless keys expire or are evicted: the trace does not show every write and removal.`,
+    ];
+  return preload === undefined
+    ? ['--preload has nothing to load: the trace finds no plain value before writing it.']
+    : [];
 }
 
 /** Makes puts expire if the driver can do that, and warns if it cannot. */

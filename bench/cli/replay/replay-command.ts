@@ -35,6 +35,7 @@ const loadFlags = [
   'workload',
   'workers',
   'operations',
+  'command',
   'order',
   'keyGenerator',
   'valueGenerator',
@@ -95,6 +96,10 @@ async function prepare(given: ReplayArguments): Promise<PreparedRun> {
         message:
           'name either a run or a trace, for example: replay results/current, or replay --trace capture.txt',
       },
+    ]);
+  if (trace !== undefined && !recorded)
+    throw new ConfigurationError([
+      { path: '--no-recorded', message: 'applies only to the folder of a run; remove it' },
     ]);
   if (trace !== undefined) return prepareTrace({ ...flags, trace, format, speed });
   const results = await readResults(resolveCurrent(join(folder!, 'results.json')));

@@ -1,6 +1,6 @@
 // What a replay takes over from the results of a run, and its warnings about everything else.
 import { ConfigurationError } from '../../../platform/configuration-error.js';
-import { redactedMarker } from '../../../platform/redact.js';
+import { keptOptions, redactedMarker } from '../../../platform/redact.js';
 import { oneLine } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import { endpointFlags } from '../../../results/text/output-section.js';
@@ -8,7 +8,6 @@ import { type BenchFlags, type FlagName, flagText } from '../../config/flags.js'
 import { recordedSettings } from '../../config/recorded-settings.js';
 import { type ReplayTarget, replayTarget } from '../../config/replayed-input.js';
 import type { BenchConfigInput } from '../../config/schema.js';
-import { keptOptions } from '../../config/secret-options.js';
 
 /** Returns the run's settings. `load` has its operations and their timing, which a recording supplies itself. */
 export function replayedSettings(

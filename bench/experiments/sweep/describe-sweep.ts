@@ -1,23 +1,45 @@
 // Describes the load, stores, machine and command line of a sweep for its report. Reports are shared, so secrets are redacted.
 
-import { redactCommand, redactText } from '../../../platform/redact.js';
+import { redactAll, redactCommand, redactedMarker } from '../../../platform/redact.js';
 import { counted } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
+import type { MeasuredSweep } from '../../../results/sweep.js';
 import { formatBytes, formatDurationMs } from '../../../results/text/formats.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import { describeMode, describePhases, describeWorkers } from '../../config/describe-load.js';
-import { redactUrlsIn } from '../../config/store-url.js';
 import { describeSpec } from '../../workload/generators/index.js';
+import { fillPlaceholders, type Parameter, placeholdersOf, valueText } from './parameters.js';
 
-export function redacted(text: string): string {
-  return redactText(redactUrlsIn(text.split(/[\s,;]/), text));
+/** Returns the values of a parameter. Values that look the same after redaction get a number, so that they stay distinct. */
+export function shownValues({ name, values }: Parameter, stores: readonly string[]): string[] {
+  const isSecret = stores.some((store) => fillsSecret(name, store));
+  const texts = values.map((value) => (isSecret ? redactedMarker : redactAll(valueText(value))));
+  return new Set(texts).size === texts.length ? texts : texts.map((text, i) => `${text} #${i + 1}`);
+}
+
+/** Whether a placeholder is where the store takes a secret. The probe is a number, which is also valid as a port. */
+function fillsSecret(name: string, store: string): boolean {
+  const probe = '64321';
+  const parameters = placeholdersOf([store]).map((one) => ({ name: one, flag: undefined, values: [] }));
+  const filled = fillPlaceholders(
+    store,
+    parameters,
+    parameters.map((one) => (one.name === name ? probe : '1')),
+  );
+  return redactAll(filled).split(probe).length < filled.split(probe).length;
 }
 
 /** Returns the command that repeats the sweep from the start, quoted for a POSIX shell. */
-export function commandLine(words: readonly string[]): string {
-  const fresh = words.filter((word, i) => !/^--resume(?:=|$)/.test(word) && words[i - 1] !== '--resume');
+export function commandLine(words: readonly string[], shown: MeasuredSweep['parameters'] = []): string {
+  const secret = shown.filter(({ values }) => values.join().includes(redactedMarker)).map(({ name }) => name);
+  const fresh = words
+    .filter((word, i) => !/^--resume(?:=|$)/.test(word) && words[i - 1] !== '--resume')
+    .map((word) => {
+      const [start = '', name = ''] = /^(?:--vary=)?\s*(?:--)?([^=\s]+)\s*=/.exec(word) ?? [];
+      return secret.includes(name) ? start + redactedMarker : word;
+    });
   const quoted = redactCommand(fresh)
-    .map(redacted)
+    .map(redactAll)
     .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`));
   return ['rkv', ...quoted].join(' ');
 }
@@ -45,7 +67,7 @@ function describeFaults({ faults }: BenchPlan): string {
  */
 export function sharedLoad([first = {}, ...others]: readonly Record<string, string>[]): string {
   const shared = Object.entries(first).filter(([name, text]) => others.every((load) => load[name] === text));
-  return redacted(shared.map(([, text]) => text).join(', '));
+  return redactAll(shared.map(([, text]) => text).join(', '));
 }
 
 /** Returns what a run recorded about its store and about how rkv connected to the store. */

@@ -4,6 +4,7 @@
 import type { NatsConnection } from '@nats-io/transport-node';
 import { openNatsConnection } from '../../../drivers/nats/nats-connection.js';
 import { withMachineLimit } from '../../../platform/machine-limits.js';
+import { redactNatsUrls } from '../../../platform/redact.js';
 import { RkvError } from '../../../platform/rkv-error.js';
 
 interface ConnectNatsOptions {
@@ -30,7 +31,7 @@ export function natsUrl(given: string | undefined): string {
 
 /** If the connection is lost later, the client keeps reconnecting indefinitely. */
 export async function connectNats({ url, name, note }: ConnectNatsOptions): Promise<NatsConnection> {
-  const shown = redactUrl(url);
+  const shown = redactNatsUrls(url);
   let connection: NatsConnection;
   try {
     const urls = url.split(',').map(serverUrlOf);
@@ -93,17 +94,6 @@ function credentialsOf(urls: readonly URL[]): { user?: string | undefined; pass?
   return { user: decodeURIComponent(username), pass: password ? decodeURIComponent(password) : undefined };
 }
 
-/**
- * Redacts the credentials in a URL. A password may contain any character, so everything before the last @ is
- * removed.
- */
-export function redactUrl(url: string): string {
-  return url
-    .split(/,(?=\s*(?:nats|tls):\/\/)/i)
-    .map((one) => one.replace(/^(\s*[a-z]+:\/\/)?.*@/is, '$1'))
-    .join(',');
-}
-
 /** Flushes pending messages, unless the server is unreachable, and closes the connection. */
 export async function leaveNats(connection: NatsConnection): Promise<void> {
   const timeout = setTimeout(() => void connection.close(), leaveMsMax);
@@ -118,5 +108,5 @@ export async function leaveNats(connection: NatsConnection): Promise<void> {
  */
 export async function untilDisconnected(connection: NatsConnection, url: string): Promise<void> {
   const error = await connection.closed();
-  if (error instanceof Error) throw new RkvError(`NATS at ${redactUrl(url)}: ${error.message}`);
+  if (error instanceof Error) throw new RkvError(`NATS at ${redactNatsUrls(url)}: ${error.message}`);
 }

@@ -1,5 +1,4 @@
-// Splits a command line into words by the rules of redis-cli. There are two additions: an unquoted `;` separates commands, and
-// a word with inner quotes that redis-cli would reject, such as {"a":1}, is taken literally.
+// Splits a command line into words by the rules of redis-cli: a quoted part may start inside a word, and must end it.
 import { escapeByte } from './raw-bytes.js';
 
 export const separator = ';';
@@ -13,9 +12,38 @@ const token = `[${space}]*(?:${quoted}|${bare}|$)(?=[${space}]|$)`;
 
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
-/** Returns the words of each command. A `\xHH` escape becomes a raw byte, so it never starts a placeholder. */
+interface Word {
+  /** A `\xHH` escape becomes a raw byte, so it never starts a placeholder. */
+  readonly text: string;
+  readonly isQuoted: boolean;
+  /** Whether redis-cli accepts the word. It rejects inner quotes, as in {"a":1}, and an escaped closing quote. */
+  readonly isStandard: boolean;
+}
+
+/**
+ * Returns the words of each command of one of rkv's own command lines. An unquoted `;` separates commands, and a word
+ * that redis-cli would reject is taken literally.
+ */
 export function splitWords(line: string): string[][] {
   const commands: string[][] = [[]];
+  for (const { text, isQuoted } of wordsOf(line)) {
+    if (text === separator && !isQuoted) commands.push([]);
+    else commands.at(-1)!.push(text);
+  }
+  return commands;
+}
+
+/** Splits exactly as redis-cli and memtier_benchmark do. Returns undefined if they would reject the line. */
+export function splitAsRedisCli(line: string): string[] | undefined {
+  try {
+    const words = [...wordsOf(line)];
+    return words.every(({ isStandard }) => isStandard) ? words.map(({ text }) => text) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function* wordsOf(line: string): Generator<Word> {
   const pattern = new RegExp(token, 'sy');
   while (pattern.lastIndex < line.length) {
     const at = pattern.lastIndex;
@@ -23,13 +51,16 @@ export function splitWords(line: string): string[][] {
     if (groups === undefined)
       throw new Error(`a quote is not closed, or not followed by a space, in ${line.slice(at).trim()}`);
     const { prefix, double, single, bare } = groups;
-    const words = commands.at(-1)!;
-    if (bare === separator) commands.push([]);
-    else if (bare !== undefined) words.push(bare);
-    else if (double !== undefined) words.push(prefix + unescaped(double));
-    else if (single !== undefined) words.push(prefix + single.replaceAll("\\'", "'"));
+    if (bare !== undefined) yield { text: bare, isQuoted: false, isStandard: !/["']/.test(bare) };
+    else if (double !== undefined)
+      yield { text: prefix + unescaped(double), isQuoted: true, isStandard: true };
+    else if (single !== undefined)
+      yield {
+        text: prefix + single.replaceAll("\\'", "'"),
+        isQuoted: true,
+        isStandard: !single.endsWith('\\'),
+      };
   }
-  return commands;
 }
 
 function unescaped(text: string): string {

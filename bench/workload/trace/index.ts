@@ -12,5 +12,5 @@ export { checkEntryCount, keyStart, type Trace, TraceError, traceEntriesMax } fr
 export { TraceCommandSlots } from './trace-commands.js';
 export { parseTraceCsv, traceCsvHeader, traceCsvLines } from './trace-csv.js';
 export { withExpiryCommands } from './trace-expiry.js';
-export { preloadOf } from './trace-preload.js';
+export { hitRatios, preloadOf } from './trace-preload.js';
 export { isTwitterTrace, parseTwitterTrace } from './twitter-trace.js';

@@ -51,7 +51,11 @@ export function parseTraceCsv(text: string): { trace: Trace; notes: string[] } {
   } catch (error) {
     throw error instanceof CsvError ? new TraceError(error.message) : error;
   }
-  const trace = builder.build();
+  const built = builder.build();
+  // Most tables give no size for reads. One that does gives none for a read that found nothing.
+  const isRead = built.operations.map((name) => name === 'get' || name === 'read');
+  const recordsMisses = built.valueBytes.some((size, k) => size > 0 && isRead[built.operation[k]!]);
+  const trace: Trace = recordsMisses ? { ...built, recordsMisses } : built;
   return { trace, notes: columnNotes(header!, trace) };
 }
 

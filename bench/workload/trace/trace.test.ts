@@ -4,8 +4,8 @@ import { integerKeyMax, isRecording, parseRecording, RecordingWriter, recordingH
 import { isRedisMonitor, parseRedisMonitor } from './redis-monitor.js';
 import { keyOf, keyStart, type Trace, TraceBuilder, TraceError } from './trace.js';
 import { TraceCommandSlots } from './trace-commands.js';
-import { parseTraceCsv, traceCsvLines, traceHeading } from './trace-csv.js';
-import { preloadOf } from './trace-preload.js';
+import { parseTraceCsv, traceCsvHeader, traceCsvLines, traceHeading } from './trace-csv.js';
+import { hitRatios, preloadOf } from './trace-preload.js';
 import { isTwitterTrace, parseTwitterTrace } from './twitter-trace.js';
 
 const csvTrace = (text: string): Trace => parseTraceCsv(text).trace;
@@ -416,4 +416,22 @@ test('malformed text is parsed or rejected with a TraceError', () => {
     }
   });
   fc.assert(property, fuzz);
+});
+
+test('a preload keeps the misses that a trace records, also after conversion to CSV', () => {
+  const rows = [
+    'absent,6,0,1,get',
+    'cached,6,50,1,get',
+    'filled,6,0,1,get',
+    'filled,6,9,1,set',
+    'filled,6,9,1,get',
+    'cached,6,0,1,get',
+  ];
+  const { trace } = parseTwitterTrace(rows.map((row) => `0,${row},0\n`).join(''));
+  for (const one of [trace, parseTraceCsv(traceCsvHeader(trace) + traceCsvLines(trace)).trace]) {
+    const preload = preloadOf(one)!;
+    expect(traceCsvLines(preload)).toBe('0.000,put,cached,50\n');
+    // The last read missed because the key was evicted, which a replay cannot repeat.
+    expect(hitRatios(one, preload)).toEqual({ recorded: 2 / 5, replayed: 3 / 5 });
+  }
 });

@@ -14,6 +14,8 @@ export interface Trace {
   readonly keyEnd: Uint32Array;
   /** The value size, or 0 if the entry has no value. */
   readonly valueBytes: Uint32Array;
+  /** Set if reads have the size of the value that they found, so that a size of 0 is a miss. */
+  readonly recordsMisses?: true;
   /** The time to live of each put, or 0. Omitted when no entry has one. */
   readonly ttlMs?: Float64Array;
   /** Commands to send instead of the driver's own operations. */

@@ -47,7 +47,7 @@ export function parseTwitterTrace(text: string): { trace: Trace; skipped: Readon
       ttlMs,
     });
   });
-  const trace = builder.build();
+  const trace: Trace = { ...builder.build(), recordsMisses: true };
   spreadOverSeconds(trace.offsetUs);
   return { trace, skipped };
 }

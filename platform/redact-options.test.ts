@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { keptOptions, redactOptions } from './secret-options.js';
+import { keptOptions, redactOptions } from './redact.js';
 
 const options = {
   user: 'bench',

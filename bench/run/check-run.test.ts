@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import type { BenchConfigInput } from '../config/schema.js';
+import { checkLoad } from './check-run.js';
+import { prepareRun } from './prepare-run.js';
+
+/** Nothing listens on the endpoint, so a check that connected would fail. */
+const check = async (config: BenchConfigInput) =>
+  checkLoad(await prepareRun({ endpoint: '127.0.0.1:1', ...config }, {}));
+
+test.each<[driver: string, command: string, message: string]>([
+  ['redis', 'SUBSCRIBE news', 'cannot be measured'],
+  ['redis', 'BLPOP jobs 1', 'add --connections per-worker'],
+  ['rkv', 'MULTI', 'MULTI has no EXEC'],
+  ['memcached', 'hget {key} a', 'has no command "hget"'],
+  ['http', 'GET /a -H "Content-Length: 1"', 'sets the header'],
+  ['postgres', 'BEGIN; SELECT {key}', 'does not end it'],
+  ['mysql', 'BEGIN', 'does not end it'],
+])('%s rejects %s without a store', async (driver, command, message) => {
+  await expect(check({ driver, commands: { own: command } })).rejects.toThrow(message);
+});
+
+test.each(['redis', 'rkv', 'memcached', 'http', 'postgres', 'mysql', 'etcd', 'nats', 'dynamodb', 'lmdb'])(
+  '%s accepts its defaults and rejects an unknown option',
+  async (driver) => {
+    await check({ driver });
+    await expect(check({ driver, driverOptions: { nonsense: 1 } })).rejects.toThrow('invalid driverOptions');
+  },
+);
+
+test('each phase is checked with its own number of workers', async () => {
+  const blocking = 'BLPOP {key} 1';
+  await check({ driver: 'redis', commands: { own: blocking }, workers: 2, threads: 2, setup: blocking });
+  await expect(check({ driver: 'redis', preload: { command: blocking } })).rejects.toThrow(/^preload: BLPOP/);
+  await expect(check({ driver: 'redis', teardown: 'MONITOR' })).rejects.toThrow(/^teardown: MONITOR/);
+});
+
+test.each(['redis', 'memcached', 'postgres', 'mysql'])('%s accepts cas and incr', async (driver) => {
+  await expect(check({ driver, operations: { cas: 1, incr: 1 } })).resolves.toMatch(/^[\da-f]{64}$/);
+});
