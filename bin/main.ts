@@ -5,9 +5,9 @@ import { createRequire } from 'node:module';
 import yargs, { type CommandModule } from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { splitToolWords } from '../bench/cli/from/tool-words.js';
-import { redactUrlsIn } from '../bench/config/store-url.js';
 import { ExitCode } from '../platform/exit-codes.js';
 import { handleHangUps } from '../platform/hang-up.js';
+import { redactQuoted } from '../platform/redact.js';
 import { RkvError } from '../platform/rkv-error.js';
 import { withSmallYoungGeneration } from '../platform/v8-flags.js';
 import { coloursFor } from '../results/text/colours.js';
@@ -119,7 +119,7 @@ async function exitWhenPrinted(): Promise<void> {
 /** Prints the error and returns the exit code. */
 function report(error: unknown): number {
   if (error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number') {
-    const message = redactUrlsIn(process.argv.slice(2), error.message);
+    const message = redactQuoted(process.argv.slice(2), error.message);
     for (const line of message.split('\n')) console.error(`${pc.red('rkv:')} ${line}`);
     if (error instanceof UsageError) console.error('Run rkv --help, or rkv <command> --help, for usage.');
     if (error.message.startsWith('NOAUTH'))

@@ -25,6 +25,7 @@ import { followCursors } from './redis/follow-cursors.js';
 import { openKeyScan } from './redis/key-scan.js';
 import type { ServerAccess } from './redis/resp/ask-server.js';
 import type { RespConnection } from './redis/resp/connection.js';
+import { checkConnectionCommands } from './redis/resp/connection-commands.js';
 import { openRespSession, respOperations } from './redis/resp/session.js';
 import { unmeasuredOptions } from './unmeasured.js';
 import { placeOf } from './wire/connect-errors.js';
@@ -41,6 +42,10 @@ export const rkvDriver: Driver = defineDriver({
   takesCommands: true,
   takesConnectionCount: true,
   ttlLimits: { stepMs: 1 },
+  check(context) {
+    readSettings('rkv', loginSettings, context.options);
+    checkConnectionCommands(context);
+  },
   async openMaintenance(options) {
     const scan = await openKeyScan({
       openTicketed: rkvDriver.openTicketed!,

@@ -3,10 +3,10 @@
 import { basename, extname } from 'node:path';
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { suggestion } from '../../platform/nearest-name.js';
-import { redactText } from '../../platform/redact.js';
+import { redactText, redactUrl } from '../../platform/redact.js';
 import { moduleExtensions } from './import-user-module.js';
 import { kindNames, type StoreKind, storeKinds } from './store-table.js';
-import { driverOfUrl, isStoreUrl, redactStoreUrl } from './store-url.js';
+import { driverOfUrl, isStoreUrl } from './store-url.js';
 
 export type StoreSpec = { label: string; args: string[] } & (
   | { type: 'kind'; kind: StoreKind; program: string | undefined }
@@ -53,7 +53,7 @@ const labelLengthMax = 100;
  */
 export function parseStoreSpec(text: string): StoreSpec {
   const refuse = (message: string): never => {
-    const found = redactText(redactStoreUrl(text));
+    const found = redactText(redactUrl(text));
     throw new ConfigurationError([{ path: 'store', message, found }]);
   };
   if (/\p{Cc}/u.test(text.replace(/\s/g, ' '))) refuse('contains a control character');

@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { redisDriver } from '../../drivers/redis/redis.js';
+import { redactUrl } from '../../platform/redact.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
-import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddress } from './store-url.js';
+import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
 
 test('never throws, and never shows a password', () => {
   const part = fc.string({ maxLength: 6 });
@@ -229,7 +230,7 @@ describe('a store URL', () => {
 
   test('is not confused with host:port', () => {
     expect(['localhost:6379', '[::1]:6379', 'redis:6379', 'sqlite:80'].filter(isStoreUrl)).toEqual([]);
-    expect(redactStoreUrl('redis://a:b:c@host')).toBe('redis://a:(not shown)@host');
+    expect(redactUrl('redis://a:b:c@host')).toBe('redis://a:(not shown)@host');
   });
 });
 
@@ -326,6 +327,6 @@ describe('a Sentinel URL', () => {
     'redis-sentinel://a:1,b:2/m?sentinelPassword=x@hunter2',
     'redis-sentinel://a/m?sentinel_password=x#hunter2',
   ])('%s is redacted', (url) => {
-    expect(redactStoreUrl(url)).not.toContain('hunter2');
+    expect(redactUrl(url)).not.toContain('hunter2');
   });
 });

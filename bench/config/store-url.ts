@@ -1,7 +1,9 @@
 // Parses the store URLs that applications use: `redis://:p%40ss@host/2`, `postgres://app@host/shop`, `unix:/run/redis.sock`,
 // `https://host/kv/{key}`, `sqlite:data/shop.db`. The scheme selects the driver, and the rest becomes its settings.
 // Invariants: no part of a URL is silently ignored, and no message shows a password.
+
 import { resolve } from 'node:path';
+import { redactUrl } from '../../platform/redact.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import { embeddedDrivers, type Scheme, schemes } from './store-table.js';
 import {
@@ -73,39 +75,9 @@ export function parseStoreUrl(written: string): StoreAddress | string {
     if (embeddedDrivers.includes(name)) return fileAddress(name, rest);
     return name === 'unix' ? socketAddress(rest) : serverAddress(name, rest);
   } catch (error) {
-    if (error instanceof RkvError) return `"${redactStoreUrl(text)}" ${error.message}`;
+    if (error instanceof RkvError) return `"${redactUrl(text)}" ${error.message}`;
     throw error;
   }
-}
-
-/**
- * Redacts a URL for use in messages. A port that is not a number is redacted too, because it may be a
- * password.
- */
-export function redactStoreUrl(text: string): string {
-  return text
-    .replace(
-      /((?:password|passwd|token|secret|api[_-]?key|\b(?:pwd|pass|auth))\s*=\s*)(?:'[^']*'|[^&\s]*)/gi,
-      '$1(not shown)',
-    )
-    .replace(/(:\/\/[^/@]*?:).*@/s, '$1(not shown)@')
-    .replace(/^(?![^/@]*:\/\/)([^/@:]*:).*@/s, '$1(not shown)@')
-    .replace(
-      /^((?:nats|tls|(?:rediss?|valkeys?)(?:[+-]sentinel)?|unix|https?):\/\/)[^/@:]*@/i,
-      '$1(not shown)@',
-    )
-    .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');
-}
-
-/** Redacts from `message` the passwords of all URLs in the command line `words`, whichever flag they belong to. */
-export function redactUrlsIn(words: readonly string[], message: string): string {
-  const urls = words.flatMap((word) => /[a-z][\w+.-]*:\/\/.*/is.exec(word) ?? []);
-  return urls.reduce((text, url) => {
-    // Match from the second slash of `://`, because a URL that was normalized as a file path has only one
-    // slash left.
-    const [given, shown] = [url, redactStoreUrl(url)].map((one) => one.slice(url.indexOf('://') + 2));
-    return text.replaceAll(given!, () => shown!);
-  }, message);
 }
 
 /** Parses `sqlite:shop.db?journalMode=wal`. The parameters are the driver's settings, and the driver rejects unknown ones. */

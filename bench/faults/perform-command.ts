@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reasonOfFailure } from '../../platform/file-failure.js';
-import { redactCommand } from '../../platform/redact.js';
+import { redactCommand, redactEchoes } from '../../platform/redact.js';
 import type { Undo } from './fault-runner.js';
 import { type CommandFault, faultOutputFile } from './planned-fault.js';
 
@@ -86,7 +86,7 @@ function run(command: readonly string[], { path, timeoutMs, env }: CommandOption
       }
     };
     const keep = (chunk: Buffer): void => {
-      if (left > 0) keepOutput(path, chunk.subarray(0, left));
+      if (left > 0) keepOutput(path, redactEchoes(command, chunk).subarray(0, left));
       left -= chunk.length;
     };
     child.stdout.on('data', keep);

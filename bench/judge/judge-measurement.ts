@@ -79,7 +79,7 @@ export function tooSmallFlaws(input: VerdictInput): Flaw[] {
   const isFew = ok < operationsNeeded('p99');
   if (!isUntested && !isFew) return [];
   const lacksKeys = end === 'all-workers-stopped' || input.keylessWorkers > 0;
-  const advice = lacksKeys ? moreKeys : longerRun(input, isUntested);
+  const advice = lacksKeys ? moreOfSequence(input) : longerRun(input, isUntested);
   const problems = [
     ...(isUntested
       ? [`${tooFew(input.steadyState.windows, 'window')} to see whether the store is steady`]
@@ -88,6 +88,12 @@ export function tooSmallFlaws(input: VerdictInput): Flaw[] {
   ];
   // Whether there are enough samples for a particular percentile is decided in evidence.ts.
   return problems.map((problem) => flaw('too-short', { problem, advice, effects: [] }));
+}
+
+/** A `memtier_int` sequence ends after a number of requests, however many keys it has. */
+function moreOfSequence({ load }: VerdictInput): string {
+  const isCounted = load?.operations.some(({ keyGenerator }) => String(keyGenerator).includes('memtier_int'));
+  return isCounted ? 'Send more requests: raise -n of memtier_benchmark, or use --test-time' : moreKeys;
 }
 
 function tooFew(count: number, noun: string): string {

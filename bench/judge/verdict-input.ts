@@ -21,7 +21,10 @@ export interface VerdictInput {
   unmeasured: number;
   operations: Readonly<Record<string, Pick<OperationStatistics, 'ok' | 'missing'>>>;
   /** The plan, or its copy in results.json. It is used to choose advice about misses. */
-  load?: { operations: readonly { name: string; command?: unknown }[]; preload?: unknown };
+  load?: {
+    operations: readonly { name: string; command?: unknown; keyGenerator?: unknown }[];
+    preload?: unknown;
+  };
   errors: readonly ErrorCount[];
   end: RunEnd;
   /** True while the run is in progress. A run that is still in progress is not flagged as too short. */

@@ -134,7 +134,7 @@ export class Workload {
     this.traced = commands && new TraceCommandSlots(commands, workers + 1, plan.keyPrefix ?? '');
     this.tracedOperation = commands && new Int32Array(workers + 1);
     for (const { operation, words } of this.traced?.commands ?? [])
-      operations.push({ ...operations[operation]!, commands: [words] });
+      operations.push({ ...operations[operation]!, commands: [words], isCaptured: true });
     this.operations = operations;
     this.#isOwn = Uint8Array.from(names, (name) => (name === 'get_own_puts' ? 1 : 0));
     this.#isGetOrPut = Uint8Array.from(plan.operations, (one) => (isGetOrPut(one) ? 1 : 0));

@@ -78,6 +78,7 @@ export const dynamodbDriver = keyValueDriver({
   description: 'items in a DynamoDB table; needs the package @aws-sdk/client-dynamodb',
   operations: ['get', 'put', 'delete', 'get_own_puts'],
   logsIn: true,
+  check: ({ options }) => readSettings('dynamodb', settingsSchema, options),
   async connect(workerId, options) {
     const table = await share(options.endpoints.map(placeOf).join(), options, () =>
       openTable(workerId, options),

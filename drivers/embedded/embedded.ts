@@ -36,6 +36,7 @@ export function embeddedDriver<Settings extends z.ZodObject>({
     name,
     description,
     operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
+    check: ({ options }) => readSettings(name, schema, options),
     async connect(workerId, options) {
       const path = pathOf(name, workerId, options);
       // Opening a store creates it if it is missing, and otherwise writes its lock and log files.

@@ -43,6 +43,7 @@ export const etcdDriver = keyValueDriver({
   atomicOperations: ['cas', 'incr'],
   defaultEndpoint: '127.0.0.1:2379',
   logsIn: true,
+  check: ({ options }) => readSettings('etcd', settingsSchema, options),
   resolveSettings: (settings) => ({ transport: defaultTransport(), ...settings }),
   async connect(workerId, options) {
     const settings = readSettings('etcd', settingsSchema, options);

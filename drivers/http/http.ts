@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { defineDriver } from '../../bench/config/driver.js';
 import { readSettings } from '../key-value.js';
 import { loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
-import { httpOperations } from './operations.js';
+import { exchangesOf, httpOperations } from './operations.js';
 import { checkHeader, type Headers } from './request.js';
 import { openHttpSession } from './session.js';
 
@@ -23,6 +23,14 @@ export const httpDriver = defineDriver({
   defaultEndpoint: '127.0.0.1:8098',
   logsIn: true,
   takesCommands: true,
+  check(context) {
+    const { headers } = readSettings('http', settingsSchema, context.options);
+    for (const [name, value] of Object.entries(headers)) checkHeader(name, value);
+    exchangesOf(
+      { context, secure: undefined, path: ['/', keySlot], headers: new Map() },
+      { host: 'host', port: 80 },
+    );
+  },
   async openTicketed(context) {
     const settings = readSettings('http', settingsSchema, context.options);
     const texts = settings.path.split('{key}');

@@ -9,7 +9,7 @@ import { defineDriver, type TicketedContext, type TicketedSession } from '../../
 import { readSettings } from '../key-value.js';
 import { type Login, loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
 import { openItemCount } from './count-items.js';
-import { memcachedOperations } from './operations.js';
+import { memcachedOperations, operationsOf } from './operations.js';
 import { openMemcachedSession } from './pool.js';
 
 export const memcachedDriver = defineDriver({
@@ -24,6 +24,10 @@ export const memcachedDriver = defineDriver({
   // memcached reads an expiry of more than 30 days as a Unix time.
   ttlLimits: { stepMs: 1000, maxMs: 30 * 24 * 3_600_000 },
   defaults: { connections: 'per-worker' },
+  check(context) {
+    readSettings('memcached', loginSettings, context.options);
+    operationsOf(context);
+  },
   openTicketed,
   openMaintenance: (options) => openItemCount(openTicketed, options),
 });

@@ -58,6 +58,7 @@ export const natsDriver = keyValueDriver({
   operations: ['get', 'put', 'delete', 'get_own_puts'],
   defaultEndpoint: '127.0.0.1:4222',
   logsIn: true,
+  check: ({ options }) => readSettings('nats', settingsSchema, options),
   connect(workerId, options) {
     const place =
       options.connections === 'per-worker' ? `worker ${workerId}` : placeOf(endpointOf(workerId, options));

@@ -23,6 +23,7 @@ import { followCursors } from './follow-cursors.js';
 import { openIndexedSession } from './indexed-session.js';
 import { openKeyScan, supportsScan, together } from './key-scan.js';
 import { addressMapSetting, type GroupAccess } from './resp/address-map.js';
+import { checkConnectionCommands } from './resp/connection-commands.js';
 import { isDefiniteRedisError } from './resp/error-effects.js';
 import { openRespSession, respOperations } from './resp/session.js';
 import { type SentinelSettings, Sentinels } from './sentinel/sentinels.js';
@@ -53,6 +54,8 @@ export const redisDriver = defineDriver({
   takesConnectionCount: true,
   ttlLimits: { stepMs: 1 },
   scanIndexKey: 'rkv:scan-index',
+  check: (context) =>
+    checkConnectionCommands(context, readSettings('redis', redisSettings, context.options).database),
   async openTicketed(context) {
     const { scanIndex } = readSettings('redis', redisSettings, context.options);
     return followCursors(context, (inner) =>

@@ -18,6 +18,7 @@ export const mysqlDriver = tableDriver({
   description: 'rows of a MySQL or MariaDB table, or any SQL statement; needs the package mysql2',
   defaultEndpoint: endpointFromEnvironment(process.env.MYSQL_HOST, process.env.MYSQL_TCP_PORT, 3306),
   dialect: 'mysql',
+  settings: mysqlSettings,
   async store(options) {
     const settings = readSettings('mysql', mysqlSettings, options);
     const table = { database: settings.database ?? ownDatabase, name: settings.table };

@@ -17,6 +17,7 @@ export const postgresDriver = tableDriver({
   description: 'rows of a PostgreSQL table, or any SQL statement; needs the package pg',
   defaultEndpoint: endpointFromEnvironment(process.env.PGHOST, process.env.PGPORT, 5432),
   dialect: 'sql',
+  settings: postgresSettings,
   async store(options) {
     const settings = readSettings('postgres', postgresSettings, options);
     // The search for the primary tries every host itself, whatever kind of server the load asked for.

@@ -1,9 +1,10 @@
 // Builds a driver for a SQL server: built-in operations on a key-value table, plus custom SQL statements. A
 // `SqlStore` supplies the parts that differ between servers.
 
+import type { z } from 'zod';
 import { type Driver, type DriverOptions, defineDriver } from '../../bench/config/driver.js';
 import type { SqlDialect } from '../../bench/workload/custom-commands/sql-text.js';
-import { scanLength } from '../key-value.js';
+import { readSettings, scanLength } from '../key-value.js';
 import { unmeasuredOptions } from '../unmeasured.js';
 import { scanLengths } from '../wire/scan-lengths.js';
 import type { Connect, SqlEndpoint } from './client.js';
@@ -30,16 +31,29 @@ interface SqlStore extends Pick<SqlWorkerOptions, 'connect' | 'protocol'> {
 
 interface TableDriver extends Pick<Driver, 'name' | 'description' | 'defaultEndpoint'> {
   readonly dialect: SqlDialect;
+  readonly settings: z.ZodObject;
   store(options: DriverOptions): Promise<SqlStore>;
 }
 
-export function tableDriver({ store: open, dialect, ...driver }: TableDriver): Driver {
+export function tableDriver({ store: open, dialect, settings, ...driver }: TableDriver): Driver {
   return defineDriver({
     ...driver,
     operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
     atomicOperations: ['cas', 'incr'],
     logsIn: true,
     takesCommands: dialect,
+    check(context) {
+      readSettings(driver.name, settings, context.options);
+      const atomic = { 'cas-replace': [], 'cas-create': [], incr: [] };
+      statementsOf(context, {
+        dialect,
+        own: {},
+        atomic,
+        expectedSlot: 0,
+        slots: context.slots!,
+        marker: () => '?',
+      });
+    },
     async openMaintenance(options) {
       const { connect, queries } = await open(unmeasuredOptions(options));
       return tableMaintenance(connect, queries, options);

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
+import { redactAll } from '../../../platform/redact.js';
 import { counted } from '../../../results/format.js';
 import type { MeasuredSweep } from '../../../results/sweep.js';
 import { cellName } from '../../../results/sweep-text.js';
@@ -16,7 +17,7 @@ import type { BenchConfigInput } from '../../config/schema.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
 import { searchDefaults } from '../search/run-search.js';
 import { SeriesNeeds } from '../series/series-needs.js';
-import { loadFacts, redacted, sharedLoad } from './describe-sweep.js';
+import { loadFacts, sharedLoad, shownValues } from './describe-sweep.js';
 import {
   fillPlaceholders,
   type Parameter,
@@ -24,7 +25,6 @@ import {
   pointsOf,
   readParameters,
   settingsAt,
-  valueText,
 } from './parameters.js';
 
 export const defaultRepeats = 3;
@@ -103,7 +103,7 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
     const defaults = slo === undefined ? base : { ...base, ...trialDefaults };
     return prepareRun(config, { ...own.flags, ...chosen, ...trial }, defaults, { above: own.above });
   };
-  const shown = parameters.map(({ name, values }) => ({ name, values: shownValues(values) }));
+  const shown = parameters.map((one) => ({ name: one.name, values: shownValues(one, specs) }));
   const grid = { parameters: shown, points: pointsOf(shown) as string[][] };
   const { drivers, loads, ...checked } = await checkCells(grid, labels, prepare);
   for (const note of file.notes) checked.needs.notes.add(note);
@@ -119,7 +119,7 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
     stores:
       specs.length === 0
         ? [{ label, spec: `--driver ${drivers.join(', ')}`, facts: {} }]
-        : specs.map((spec, i) => ({ label: labels[i]!, spec: redacted(spec), facts: {} })),
+        : specs.map((spec, i) => ({ label: labels[i]!, spec: redactAll(spec), facts: {} })),
   };
 }
 
@@ -202,12 +202,6 @@ function sizeProblems(
   return runs > runsMax ? [{ path: '--vary', message }] : [];
 }
 
-/** Values that look the same after secrets are redacted get a number, so that they stay distinct. */
-function shownValues(values: readonly unknown[]): string[] {
-  const texts = values.map((value) => redacted(valueText(value)));
-  return new Set(texts).size === texts.length ? texts : texts.map((text, i) => `${text} #${i + 1}`);
-}
-
 /**
  * Plans every cell (one store at one point) once, and keeps only a summary. If `labels` is empty, the sweep
  * has one store, which the driver selects.
@@ -237,7 +231,7 @@ async function checkCells(
         first ??= plan;
         const digests = first === plan ? await checkWorkload(plan) : {};
         checkCell(plan, first);
-        hash.update(redacted(JSON.stringify([plan.store, plan.endpoints])));
+        hash.update(redactAll(JSON.stringify([plan.store, plan.endpoints])));
         hash.update(JSON.stringify([configOf(plan), plan.durationMs, plan.thresholds, digests]));
         needs.add(prepared);
         drivers.add(plan.driver);

@@ -1,4 +1,5 @@
 // Reduces the results of a run to its row in a sweep. A sweep keeps nothing else of a run in memory.
+import { redactAll } from '../../../platform/redact.js';
 import type { Check } from '../../../results/checks.js';
 import { oneLine } from '../../../results/format.js';
 import { sweepMetrics } from '../../../results/metrics.js';
@@ -9,7 +10,6 @@ import { blockingFlaws, unusableFlaw } from '../../judge/evidence.js';
 import { limits } from '../../judge/limits.js';
 import { flawsOf } from '../../judge/run-flaws.js';
 import { metricValue, wholeRunMetric } from '../../statistics/index.js';
-import { redacted } from './describe-sweep.js';
 import { runFaults } from './sweep-faults.js';
 
 export type RunResult = Omit<SweepRun, 'point' | 'store' | 'repeat'>;
@@ -77,6 +77,6 @@ function judge(results: Results, checks: readonly Check[]): Pick<RunResult, 'ver
  */
 export function failedRow(message: string): RunResult {
   const [first = '', ...log] = message.trim().split('\n');
-  const reason = oneLine(redacted([first, ...log.slice(-1)].join(' ')), reasonLengthMax);
+  const reason = oneLine(redactAll([first, ...log.slice(-1)].join(' ')), reasonLengthMax);
   return { folder: null, verdict: 'FAILED', reason, values: {}, unreliable: [], errors: null, checks: [] };
 }

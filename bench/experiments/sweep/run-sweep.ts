@@ -2,6 +2,7 @@
 // loses only the run in progress.
 
 import { basename, join, resolve } from 'node:path';
+import { redactAll } from '../../../platform/redact.js';
 import { RkvError } from '../../../platform/rkv-error.js';
 import { counted } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
@@ -24,7 +25,7 @@ import { readSavedState, resumeRefused } from '../series/run-series.js';
 import type { Series } from '../series/series.js';
 import { SubjectChangedError } from '../series/subject-record.js';
 import { analyzeSweep } from './analyze-sweep.js';
-import { environmentOf, redacted, storeFacts } from './describe-sweep.js';
+import { environmentOf, storeFacts } from './describe-sweep.js';
 import { measureCapacity } from './measure-capacity.js';
 import { type MeasuredTurn, measureRun, type Turn, type TurnContext } from './measured-turn.js';
 import type { SweepPlan } from './plan-sweep.js';
@@ -215,7 +216,7 @@ async function measureTurn(context: TurnContext): Promise<MeasuredTurn | undefin
   } catch (error) {
     if (!isFailureOfRun(error)) throw error;
     if (context.series.signal.aborted) return undefined;
-    return { row: failedRow(error.message), progress: redacted(error.message) };
+    return { row: failedRow(error.message), progress: redactAll(error.message) };
   }
 }
 

@@ -91,7 +91,7 @@ async function sweep(given: SweepArguments): Promise<number> {
   checkArguments(given);
   const { config, vary = [], repeats, slo, resume, strict, runCharts } = given;
   const plan = await planSweep({ config, flags: given, vary, repeats, slo });
-  const command = commandLine(process.argv.slice(2));
+  const command = commandLine(process.argv.slice(2), plan.parameters);
   const start = resume === undefined ? newSweep(plan, command) : await resumedSweep(plan, resume, command);
   const { needs, base, name } = plan;
   if (given.dryRun) {

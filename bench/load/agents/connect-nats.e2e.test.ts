@@ -1,7 +1,9 @@
 // Credentials in the NATS URL are used, but never printed.
+
 import { expect, onTestFinished, test } from 'vitest';
+import { redactNatsUrls } from '../../../platform/redact.js';
 import { missingProgram, startNats } from '../../testing/stores.js';
-import { connectNats, redactUrl } from './connect-nats.js';
+import { connectNats } from './connect-nats.js';
 
 const connect = (url: string) => connectNats({ url, name: 'test', note: () => {} });
 
@@ -12,7 +14,7 @@ test.each([
   ['u:secret@a:1', 'a:1'],
   ['nats://token@a:1,tls://u:secret@b:2,nats://c', 'nats://a:1,tls://b:2,nats://c'],
 ])('%s is shown as %s', (url, shown) => {
-  expect(redactUrl(url)).toBe(shown);
+  expect(redactNatsUrls(url)).toBe(shown);
 });
 
 test.each(['se/cret', '12/cret', 'se,cret', 'se%cret', 'se#cret'])(

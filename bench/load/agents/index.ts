@@ -1,4 +1,4 @@
 /** Distributed load generation: agents, and the runs that use them. */
 export { Agent } from './agent.js';
-export { connectNats, leaveNats, natsUrl, redactUrl, untilDisconnected } from './connect-nats.js';
+export { connectNats, leaveNats, natsUrl, untilDisconnected } from './connect-nats.js';
 export { RemoteAgents, reserveAgents } from './remote-agents.js';

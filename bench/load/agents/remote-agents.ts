@@ -5,13 +5,14 @@ import { hostname } from 'node:os';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { customAlphabet } from 'nanoid';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { redactNatsUrls } from '../../../platform/redact.js';
 import { RkvError } from '../../../platform/rkv-error.js';
 import type { AgentReport } from '../../../results/schema.js';
 import { monotonicUs } from '../load-loop.js';
 import type { LoadPlan } from '../load-plan.js';
 import type { LoadHost, LoadProbe, LoadThread } from '../load-threads.js';
 import { type ResourceProbeOptions, type ResourceTotals, versionFacts } from '../resource-probe.js';
-import { connectNats, leaveNats, natsUrl, redactUrl } from './connect-nats.js';
+import { connectNats, leaveNats, natsUrl } from './connect-nats.js';
 import { type AgentCard, agentCardSchema, buildDigest, parseJson, subjects } from './protocol.js';
 import { RemoteAgent } from './remote-agent.js';
 
@@ -118,10 +119,10 @@ async function findAgents(options: FindAgentsOptions): Promise<AgentCard[] | und
       const fit = present.filter((card) => whyUnavailable(card, ours) === undefined);
       if (fit.length >= count) return fit.slice(0, count);
       const list = present.map((card) => `${card.name} ${whyUnavailable(card, ours) ?? 'is free'}`).sort();
-      const state = `${fit.length} of ${count} agents are free at ${redactUrl(url)}${list.length > 0 ? ` (${list.join('; ')})` : ''}`;
+      const state = `${fit.length} of ${count} agents are free at ${redactNatsUrls(url)}${list.length > 0 ? ` (${list.join('; ')})` : ''}`;
       if (performance.now() > deadlineMs)
         throw new RkvError(
-          `only ${state} after ${waitMsMax / 1000} s; start one on each machine with: rkv agent --nats ${redactUrl(url)}`,
+          `only ${state} after ${waitMsMax / 1000} s; start one on each machine with: rkv agent --nats ${redactNatsUrls(url)}`,
         );
       if (state !== reported) note(`Waiting for agents: ${state} ...`);
       reported = state;

@@ -17,10 +17,7 @@ export async function openOnPort<Page>(
   { port, flag, note }: PortOptions,
   open: (port: number) => Promise<Page>,
 ): Promise<Page> {
-  if (port !== '' && !(/^\d{1,5}$/.test(port) && Number(port) <= 65_535)) {
-    const message = `"${port}" is not a port; use 1 to 65535, or leave it out for any free port`;
-    throw new ConfigurationError([{ path: flag, message, found: port, expected: 'a port, or none for any' }]);
-  }
+  checkPort(port, flag);
   try {
     return await open(Number(port));
   } catch (error) {
@@ -30,6 +27,12 @@ export async function openOnPort<Page>(
     note(`Port ${port} ${reason}; using a free port instead.`);
     return open(0);
   }
+}
+
+export function checkPort(port: string, flag: string): void {
+  if (port === '' || (/^\d{1,5}$/.test(port) && Number(port) <= 65_535)) return;
+  const message = `"${port}" is not a port; use 1 to 65535, or leave it out for any free port`;
+  throw new ConfigurationError([{ path: flag, message, found: port, expected: 'a port, or none for any' }]);
 }
 
 /** Opens the URL if there is a display. A missing browser is not an error, since the URL has been printed. */

@@ -55,7 +55,7 @@ export async function commandRoutes(
       isReadOnly: areReadOnly[index] === true,
     };
   });
-  return operations.map(({ name, commands }, index) => {
+  return operations.map(({ name, commands, isCaptured }, index) => {
     const steps = uses[index]?.pinnedSteps ?? [index];
     if (steps.length > 1) {
       const keys = steps.flatMap((step) => parsed[step]!.keys);
@@ -64,7 +64,7 @@ export async function commandRoutes(
     }
     if (commands === undefined) return undefined;
     const { keys, isReadOnly } = parsed[index]!;
-    checkSlots(`the command "${name}" has`, keys);
+    if (!isCaptured) checkSlots(`the command "${name}" has`, keys);
     return { key: keys[0], isReadOnly, ...reachOf(commands) };
   });
 }
