@@ -73,6 +73,16 @@ export function planVerification(
   };
 }
 
+/** `--verify` replaces the `verify` of a configuration, but must not turn on write-once keys that this has turned off. */
+export function withWriteOnceRate(
+  given: BenchConfig['verify'],
+  below: BenchConfig['verify'],
+): BenchConfig['verify'] {
+  const writeOnceRate = typeof below === 'object' ? below.writeOnceRate : undefined;
+  if (!given || writeOnceRate === undefined) return given;
+  return { writeOnceRate, ...(given !== true && given) };
+}
+
 type KeysOfPlan = Pick<VerifiedPlan, 'operations' | 'keyGenerator' | 'preload'>;
 
 /** Keys are tracked by their bytes if a generator produces bytes, or if generators may encode one integer differently. */

@@ -32,6 +32,15 @@ test.each<[string, Driver, BenchConfigInput, number | RegExp]>([
   else expect(rate).toMatch(expected);
 });
 
+test('--verify leaves them off if the configuration has turned them off', () => {
+  const plan = resolveBenchPlan(
+    server,
+    { verify: { writeOnceRate: 0 } },
+    { verify: { expect: 'linearizable' } },
+  );
+  expect(plan.verify).toMatchObject({ writeOnceRate: 0, expect: ['linearizable'] });
+});
+
 test('the keys last for the whole of a long run', () => {
   const keys = Number(writeOnceRate(planOf(server, { duration: '72h' }), server)) * 72 * 3600;
   expect(keys).toBeLessThan(writeOnceKeysMax);

@@ -178,7 +178,8 @@ export class RunVerification {
       this.#audit = { keys: 0, unread: 0, skipped, unsupported: true };
       return;
     }
-    await Promise.all([this.#auditLoad(context, unsettled), this.#writeOnce?.readBack(unsettled)]);
+    await this.#auditLoad(context, unsettled);
+    await this.#writeOnce?.readBack(unsettled ?? this.#audit.skipped ?? undefined);
   }
 
   async #auditLoad(context: AuditContext, unsettled: string | undefined): Promise<void> {

@@ -59,7 +59,7 @@ export class WriteOnceKeys {
   constructor(context: FinalReadsContext, driver: Driver) {
     const { connectionsPerServer: _, ...plan } = context.plan;
     const { run } = plan.verify!.scope!;
-    const scope = { run, firstSequence: writeOnceSequenceFirst };
+    const scope = { run, firstSequence: writeOnceSequenceFirst, isWriteOnce: true } as const;
     this.#driver = driver;
     this.#stem = `${writeOncePrefix}${run.toString(36)}-`;
     const numbers = ['int_to_str', ['partitioned_sequential_int', writeOnceKeysMax]] as const;
@@ -117,22 +117,18 @@ export class WriteOnceKeys {
     await this.#writing;
   }
 
-  /** Reads every key, replacing the results of an earlier call. `unsettled` says why that is pointless. */
-  async readBack(unsettled: string | undefined): Promise<void> {
+  /** Reads every key, replacing the results of an earlier call. `obstacle` says why no read can be made. */
+  async readBack(obstacle: string | undefined): Promise<void> {
     for (const key of this.#keys.values()) delete key.final;
-    this.#readProblem = unsettled;
-    if (unsettled !== undefined || this.#areConfused) return;
-    this.#readProblem = await readBack(
-      // The final reads of the load's keys run at the same time, and print the same notes.
-      { ...this.#context, note: () => {} },
-      {
-        pending: () => [...this.#keys.values()].filter(({ final }) => !final).map(({ name }) => name),
-        onOperations: (report) =>
-          forEachRecord(report, (read) => {
-            this.#keys.get(read.key)!.final = read;
-          }),
-      },
-    );
+    this.#readProblem = obstacle;
+    if (obstacle !== undefined || this.#areConfused) return;
+    this.#readProblem = await readBack(this.#context, {
+      pending: () => [...this.#keys.values()].filter(({ final }) => !final).map(({ name }) => name),
+      onOperations: (report) =>
+        forEachRecord(report, (read) => {
+          this.#keys.get(read.key)!.final = read;
+        }),
+    });
   }
 
   /** Deletes the keys, because their names are never used again. Never rejects, and continues after Ctrl-C. */

@@ -42,6 +42,8 @@ export interface ValueScope {
   run: number;
   /** Each worker's first write has the sequence number `firstSequence + 1`. */
   firstSequence: number;
+  /** Set for the write-once keys. Their reads go to the primary, so that a failed replica does not stop them. */
+  isWriteOnce?: true;
 }
 
 export class ValueCodec {
