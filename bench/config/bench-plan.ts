@@ -36,7 +36,12 @@ import { readPreload } from './plan-preload.js';
 import { withScanIndex } from './plan-scan-index.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfStore, type PlannedStore } from './plan-store.js';
-import { type PlannedVerification, planVerification, verificationProblems } from './plan-verification.js';
+import {
+  type PlannedVerification,
+  planVerification,
+  verificationProblems,
+  withWriteOnceRate,
+} from './plan-verification.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
 import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
@@ -226,6 +231,7 @@ function mergeLayers(
   };
   for (const config of given) {
     const cluster = config.cluster && { ...merged.cluster, ...config.cluster };
+    const verify = withWriteOnceRate(config.verify, merged.verify);
     // If a layer defines commands but no operations, its commands make up the whole load.
     const names = config.operations === undefined ? Object.keys(config.commands ?? {}) : [];
     const operations = names.length > 0 ? { operations: names.map((name) => [name, 1]) } : {};
@@ -235,6 +241,7 @@ function mergeLayers(
       optionsKeptByEndpoint(merged, config.endpoints ?? []),
       config,
       cluster && { cluster },
+      verify && { verify },
     );
   }
   return merged as Settings;

@@ -179,7 +179,9 @@ function driverOptionsOf(plan: LoadPlan): DriverOptions {
     ttlMs,
     concurrentWorkers,
     isBundled,
-    ...(plan.audit !== undefined && { authoritativeReads: true }),
+    ...((plan.audit !== undefined || plan.verify?.scope?.isWriteOnce === true) && {
+      authoritativeReads: true,
+    }),
     settings,
   };
 }

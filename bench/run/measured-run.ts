@@ -129,7 +129,6 @@ export class MeasuredRun {
       const parts = await this.#prepare();
       if (parts === undefined) return undefined;
       const measured = await this.#measure(parts);
-      await this.#verification?.stopWriting();
       await this.#options.storeProbe.measureFinal();
       const verification = await this.#verify(parts);
       return await this.#write(parts, measured, verification);
@@ -200,6 +199,7 @@ export class MeasuredRun {
       finishInTime(this.#threads, { plan, signal, sharedBy: host.sharedBy }),
     ]);
     const storeRead = storeProbe.stop();
+    const lastWritten = this.#verification?.stopWriting();
     clearInterval(judging);
     ring?.end();
     collector.flush();
@@ -209,7 +209,7 @@ export class MeasuredRun {
     const resources = await probe.stop();
     // Undo the faults first, because a paused store cannot answer the last query.
     const faultOutcomes = await faults.end();
-    await storeRead;
+    await Promise.all([storeRead, lastWritten]);
     if (finished.status === 'rejected') throw finished.reason;
     const ends = finished.value;
     return { startedAtMs, ends, resources, machine: readings, faultOutcomes };

@@ -34,7 +34,7 @@ async function runExample(name: string) {
     const acknowledged = events
       .map((line) => JSON.parse(line))
       .filter(({ f, type }) => f === 'write' && type === 'ok');
-    expect(acknowledged).toHaveLength(results.total.ok);
+    expect(acknowledged).toHaveLength(results.total.ok + results.verification!.writeOnce!.acknowledged);
     return { results, lost: acknowledged.filter(({ key }) => !kept.has(String(key))).length };
   });
 }
