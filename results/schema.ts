@@ -161,6 +161,17 @@ const steadyStateSchema = z.object({
 });
 export type SteadyState = z.infer<typeof steadyStateSchema>;
 
+const intervalSchema = z.object({ low: z.number(), high: z.number() });
+
+/** 95% confidence intervals of `total`, from the variation within the run. Latencies are response times. */
+const runIntervalsSchema = z.object({
+  opsPerSecond: intervalSchema,
+  p50Ms: intervalSchema.optional(),
+  p95Ms: intervalSchema.optional(),
+  p99Ms: intervalSchema.optional(),
+});
+export type RunIntervals = z.infer<typeof runIntervalsSchema>;
+
 const runEndSchema = z.enum([
   'completed',
   'interrupted',
@@ -490,6 +501,8 @@ export const resultsSchema = z.object({
   /** null in a closed loop, which has no schedule. */
   schedule: scheduleOutcomeSchema.nullable().optional(),
   steadyState: steadyStateSchema.optional(),
+  /** Omitted if the run was too short, its rate varied, or it had faults. */
+  intervals: runIntervalsSchema.optional(),
   errors: z.array(errorCountSchema),
   /** The size of operations.trace. `isWhole` is false if the run had more operations than can be replayed. */
   recorded: z

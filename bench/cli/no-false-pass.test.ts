@@ -1,5 +1,6 @@
 // Crosses every flaw with every command. Each row plants one problem in the input of a verdict, and says which
 // conclusions about throughput and p99 the run can still support. no-false-pass.e2e.test.ts does the same with real runs.
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { AgentReport, Results } from '../../results/schema.js';
 import { isLead } from '../../results/sweep-text.js';
@@ -122,6 +123,12 @@ const rows: Row[] = [
     p99: 'good',
     exception: 'workers',
   },
+  {
+    code: 'generator-paused',
+    input: { pauses: [{ fromSeconds: 2, toSeconds: 6, isExcluded: true }] },
+    rate: 'good',
+    p99: 'both',
+  },
   { code: 'agent-skew', input: { agents: [agent] }, rate: 'both', p99: 'both' },
   {
     code: 'trend',
@@ -212,7 +219,8 @@ describe.each(['rate', 'p99'] as const)('conclusions about %s', (statistic) => {
         // As a baseline, the run must prove how good it is for a failure, and must not be understated for a pass.
         expect(outcomeOf(run, slower) === 'failed').toBe(canPass);
         if (!canFail || row.isUnusable) expect(outcomeOf(run, faster)).toBe('inconclusive');
-        if (row[statistic] === 'both' && !row.isUnusable && row.code !== 'keys-ran-out') expect(outcomeOf(run, faster)).toBe('passed');
+        if (row[statistic] === 'both' && !row.isUnusable && row.code !== 'keys-ran-out')
+          expect(outcomeOf(run, faster)).toBe('passed');
       });
 
       test('sweep', () => {
@@ -250,3 +258,11 @@ test('a flaw does not excuse a failure that is larger than the flaw', () => {
   const late = { input: { schedule, scheduleLagMs: latencies(3) } };
   expect(checkThreshold(runOf(late, 0.1), threshold('p99 < 4ms')).outcome).toBe('failed');
 });
+
+test.each(['guides/troubleshooting.md', 'reference/verdicts-and-exit-codes.md'])(
+  '%s explains every flaw',
+  (page) => {
+    const text = readFileSync(new URL(`../../docs/${page}`, import.meta.url), 'utf8');
+    expect(Object.keys(flawKinds).filter((code) => !text.includes(`\`${code}\``))).toEqual([]);
+  },
+);

@@ -79,6 +79,9 @@ export function comparisonBlocker(
   candidate: readonly Results[],
   { metric, is, sizes }: ComparisonClaim,
 ): string | undefined {
+  const places = new Set([...baseline, ...candidate].flatMap(({ store }) => store?.totals?.dataIn ?? []));
+  if (groupOf(metric) === 'store-size' && places.size > 1)
+    return 'one side counts memory and the other disk space';
   const allowed = 1 + (isHigherBetter(metric) ? -1 : 1) * (sizes?.tolerance ?? 0);
   const [own, other] = is === 'worse' ? (['bad', 'good'] as const) : (['good', 'bad'] as const);
   const isDifference = is !== 'no worse';

@@ -189,7 +189,8 @@ export function limitFlaws(input: VerdictInput): Flaw[] {
     ];
   }
   const busy = `${shortfall}: all ${workers} workers were busy`;
-  if (limitedShare > 0 && workers >= slowdownMin * neededAt(min)) {
+  // A slowdown that is no larger than the delays of rkv's own event loop may come from the machine.
+  if (limitedShare > 0 && workers >= slowdownMin * neededAt(min) && mean - min > input.loopDelayP99Ms) {
     const problem = `${busy}, because the service time rose from ${min.toFixed(2)} ms at best to ${mean.toFixed(2)} ms on average`;
     const advice = 'Use a lower rate, or add --workers to see whether the store can serve more';
     // The numbers are those of an overloaded store, and nothing distorts them.

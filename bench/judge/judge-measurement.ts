@@ -4,7 +4,7 @@ import type { Flaw, FlawEffect } from '../../results/flaws.js';
 import { counted, operationsNeeded, percent } from '../../results/format.js';
 import type { Stretch, Trend } from '../../results/schema.js';
 import { formatCount } from '../../results/text/formats.js';
-import { windowsMin } from '../statistics/index.js';
+import { steadySecondsMin } from '../statistics/index.js';
 import { effect, flaw, latencies, slowedDown } from './flaw.js';
 import { otherMachine, type VerdictInput } from './verdict-input.js';
 
@@ -81,9 +81,7 @@ export function tooSmallFlaws(input: VerdictInput): Flaw[] {
   const lacksKeys = end === 'all-workers-stopped' || input.keylessWorkers > 0;
   const advice = lacksKeys ? moreOfSequence(input) : longerRun(input, isUntested);
   const problems = [
-    ...(isUntested
-      ? [`${tooFew(input.steadyState.windows, 'window')} to see whether the store is steady`]
-      : []),
+    ...(isUntested ? [`${seconds(measuredSeconds)} is too short to see whether the store is steady`] : []),
     ...(isFew ? [`${tooFew(ok, 'operation')} for a 99th percentile`] : []),
   ];
   // Whether there are enough samples for a particular percentile is decided in evidence.ts.
@@ -125,11 +123,11 @@ function hasEndedEarly({ plannedSeconds, measuredSeconds }: VerdictInput): boole
  * Suggests a rounded duration or operation count that is comfortably enough for both the steady-state test
  * and a 99th percentile.
  */
-function longerRun(input: VerdictInput, needsWindows: boolean): string {
-  const { ok, plannedSeconds, measuredSeconds, reportIntervalMs } = input;
+function longerRun(input: VerdictInput, needsTime: boolean): string {
+  const { ok, plannedSeconds, measuredSeconds } = input;
   const perSecond = Math.max(1, ok) / Math.max(measuredSeconds, 0.001);
-  const forWindows = needsWindows ? (2 * windowsMin * reportIntervalMs) / 1000 : 0;
-  const seconds = Math.max(forWindows, (1.2 * operationsNeeded('p99')) / perSecond);
+  const steadySeconds = needsTime ? steadySecondsMin + 2 : 0;
+  const seconds = Math.max(steadySeconds, (1.2 * operationsNeeded('p99')) / perSecond);
   const operations = `${formatCount(roundedUp(seconds * perSecond))} operations`;
   if (plannedSeconds === null) return `Run ${operations} or more`;
   if (!hasEndedEarly(input)) return `Run ${roundedSpan(seconds)} or more`;
@@ -208,9 +206,12 @@ function stretchFlaw(stretch: Stretch, warmUpSeconds: number): Flaw {
       ? `in the first ${seconds(toSeconds)}`
       : `from ${seconds(warmUpSeconds + fromSeconds)} to ${seconds(warmUpSeconds + toSeconds)}`;
   const what = of === 'throughput' ? 'throughput' : 'the median response time';
-  const size = `${percent(Math.abs(relativeChange))} ${relativeChange > 0 ? 'higher' : 'lower'}`;
+  const size =
+    relativeChange > 2
+      ? `${formatCount(1 + relativeChange)} times higher`
+      : `${percent(Math.abs(relativeChange))} ${relativeChange > 0 ? 'higher' : 'lower'}`;
   const shift = `${percent(Math.abs(relativeEffect))} too ${relativeEffect > 0 ? 'high' : 'low'}`;
-  const problem = `${when} ${what} was ${size} than in the rest of the run, which makes the result ${shift}`;
+  const problem = `${when} ${what} was ${size} than in the rest of the run${of === 'throughput' ? `, which makes the result ${shift}` : ''}`;
   const effects = [driftEffect(of, relativeEffect)];
   // A faster machine has higher throughput and lower response times.
   const sign = of === 'throughput' ? 1 : -1;

@@ -193,11 +193,11 @@ describe('the verdict', () => {
     [
       'steady state was not tested',
       {
-        plannedSeconds: 5,
-        measuredSeconds: 5,
+        plannedSeconds: 2,
+        measuredSeconds: 2,
         steadyState: { ...good.steadyState, windows: 5, notTested: 'x' },
       },
-      /^5 windows are too few to see whether the store is steady\. Run 20 s or more$/,
+      /^2 s is too short to see whether the store is steady\. Run 5 s or more$/,
     ],
     [
       'it was both too short and too small',
@@ -207,7 +207,7 @@ describe('the verdict', () => {
         measuredSeconds: 0.3,
         steadyState: { ...good.steadyState, windows: 0, notTested: 'x' },
       },
-      /^0 windows are too few .*, and 300 operations are too few for a 99th.*\. Run 20,000 operations or more$/,
+      /^0\.3 s is too short .*, and 300 operations are too few for a 99th.*\. Run 5,000 operations or more$/,
     ],
     [
       'its keys were used up',

@@ -168,6 +168,8 @@ export interface WindowReport {
   schedule: ScheduleReport | null;
   /** The operation counts per 100 ms from `SliceCounts`, or null if the run cannot have faults. */
   slices: Float64Array | null;
+  /** Successes by latency per 100 ms, from `FineCounts`. */
+  fine: Float64Array;
   thread: ThreadReport;
 }
 

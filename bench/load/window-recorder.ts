@@ -5,7 +5,7 @@
 // end of that phase is not attributed to the cool-down.
 import { failureClasses } from '../../results/tables.js';
 import type { SliceCounts } from '../faults/index.js';
-import { LatencyHistogram } from '../statistics/index.js';
+import { FineCounts, LatencyHistogram } from '../statistics/index.js';
 import {
   type OperationWindow,
   type PhaseReport,
@@ -51,6 +51,7 @@ export class WindowRecorder {
   readonly #outside: PhaseCounters | null;
   readonly #hasService: boolean;
   readonly #slices: SliceCounts | undefined;
+  readonly #fine = new FineCounts();
   /** The bounds of the measured phase, which are infinite if it is the whole run. */
   readonly #measuredFromUs: number;
   readonly #measuredToUs: number;
@@ -112,6 +113,7 @@ export class WindowRecorder {
     if (this.#hasService) phase.service[operation]!.record(serviceUs);
     phase.ok[operation]! += 1;
     phase.units[operation]! += units;
+    this.#fine.record(nowUs, responseUs);
     if (this.#slices !== undefined) this.#slices.ok(nowUs, responseUs, serviceUs, operation);
     if (this.#samples.length > 0) this.#sample(operation, units, responseUs, nowUs);
   }
@@ -172,6 +174,7 @@ export class WindowRecorder {
       measured: this.#measured.take(),
       outside: this.#outside?.take() ?? null,
       slices: this.#slices?.take() ?? null,
+      fine: this.#fine.take(),
       thread: this.#options.takeThread(),
     });
     this.#fromUs = nowUs;

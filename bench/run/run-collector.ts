@@ -14,10 +14,11 @@ import {
   type LiveState,
   type LiveWindow,
 } from '../report/terminal/live-block.js';
-import { LatencyHistogram, latencyStatistics, SilenceWatch, type WindowSample } from '../statistics/index.js';
+import { FineSeries, LatencyHistogram, latencyStatistics, type SilenceWatch } from '../statistics/index.js';
 import { CollectedWindow, limitedShare, type MergedWindow, WindowMerger } from './collected-window.js';
 import type { RunFiles } from './run-files.js';
 import { RunTotals } from './run-totals.js';
+import { SuccessWatch } from './success-watch.js';
 
 type LiveFigures = Pick<LiveState, 'opsPerSecond' | 'operations' | 'schedule'>;
 
@@ -35,8 +36,9 @@ interface GeneratorHealth extends Pick<ThreadReport, 'gcPauses' | 'gcMs' | 'gcMa
 
 export class RunCollector {
   readonly totals: RunTotals;
-  readonly series = new WindowSeries();
-  readonly silences = new SilenceWatch();
+  /** Samples of the measured phase until the first fault, after which the load is not expected to be steady. */
+  readonly series: FineSeries;
+  readonly silences: SilenceWatch;
   /** Fine-grained counts for measuring faults. Empty in a run without faults. */
   readonly timeline = new SliceTimeline();
   readonly health: GeneratorHealth = {
@@ -57,7 +59,7 @@ export class RunCollector {
   readonly #files: RunFiles;
   readonly #sinks: LiveSinks | undefined;
   readonly #watcher: RunWatch | undefined;
-  readonly #medians = new LatencyHistogram();
+  readonly #successes: SuccessWatch;
   readonly #spread = new LatencySpread();
   readonly #work = new SlicedWork();
   #live: LiveFigures;
@@ -73,6 +75,13 @@ export class RunCollector {
     this.#names = names;
     const isOpen = plan.mode.kind === 'rate';
     this.totals = new RunTotals(names, isOpen || plan.retries.max > 0);
+    const steadyToMs = Math.min(
+      plan.warmUpMs + plan.durationMs,
+      ...plan.faults.slice(0, 1).map(({ atMs }) => atMs),
+    );
+    this.series = new FineSeries({ fromMs: plan.warmUpMs, toMs: steadyToMs });
+    this.#successes = new SuccessWatch(plan);
+    this.silences = this.#successes.silences;
     this.#merger = new WindowMerger(plan.threads, (window) => this.#work.begin(this.#complete(window)));
     this.#window = new CollectedWindow(names.length, isOpen);
     this.#live = {
@@ -153,39 +162,13 @@ export class RunCollector {
     if (this.#history.length > historyMax) this.#history.shift();
     yield;
     if (measuredShare(this.#plan, window) > 0) this.#spread.add(window);
-    this.#noteFigures(window);
-    this.#noteSilence(window);
+    for (const { fine } of parts) this.series.add(fine);
+    this.#successes.add(window, parts);
+    yield;
     yield* this.#files.window(window, this.totals.errors);
     this.#sinks?.window(windowFigures(this.#names, window));
     yield;
     this.#watcher?.window(window);
-  }
-
-  /**
-   * Tracks periods without a successful operation. Time after the measured phase is ignored, because no
-   * measured operations start then, so a lack of successes does not indicate a problem.
-   */
-  #noteSilence({ fromMs, toMs, operations, schedule }: CollectedWindow): void {
-    const { warmUpMs, durationMs } = this.#plan;
-    const span = { fromMs: Math.max(fromMs, warmUpMs), toMs: Math.min(toMs, warmUpMs + durationMs) };
-    if (span.toMs <= span.fromMs) return;
-    const ok = operations.reduce((sum, operation) => sum + operation.ok, 0);
-    this.silences.add({ ...span, ok, offered: schedule?.offered ?? null });
-  }
-
-  /**
-   * Samples the window for the steady-state test. Partial windows are skipped because their throughput is not
-   * comparable.
-   */
-  #noteFigures({ fromMs, toMs, operations }: CollectedWindow): void {
-    const isWhole = toMs - fromMs > this.#plan.reportIntervalMs / 2;
-    if (!isWhole || measuredShare(this.#plan, { fromMs, toMs }) < 1) return;
-    // After the first fault, the load is not expected to be steady.
-    if (toMs > (this.#plan.faults[0]?.atMs ?? Number.POSITIVE_INFINITY)) return;
-    this.#medians.reset();
-    for (const { latencies } of operations) this.#medians.merge(latencies);
-    const medianMs = latencyStatistics(this.#medians)?.p50 ?? null;
-    this.series.add({ opsPerSecond: this.#live.opsPerSecond, medianMs });
   }
 }
 
@@ -223,31 +206,5 @@ class LatencySpread {
   counts(): ReadonlyMap<number, number> {
     this.#counts ??= this.#all.stepCounts();
     return this.#counts;
-  }
-}
-
-const windowsKeptMax = 4096;
-
-/**
- * Throughput and median latency per window, for the steady-state test. A long run is downsampled to bound
- * memory.
- */
-class WindowSeries {
-  readonly kept: WindowSample[] = [];
-  /** The number of windows between two samples. */
-  #stride = 1;
-  #seen = 0;
-
-  get stride(): number {
-    return this.#stride;
-  }
-
-  add(figures: WindowSample): void {
-    if (this.#seen++ % this.#stride !== 0) return;
-    this.kept.push(figures);
-    if (this.kept.length < windowsKeptMax) return;
-    const halved = this.kept.filter((_, index) => index % 2 === 0);
-    this.kept.splice(0, this.kept.length, ...halved);
-    this.#stride *= 2;
   }
 }

@@ -26,10 +26,10 @@ import { endsOfAll } from '../load/load-plan.js';
 import type { ThreadEnd } from '../load/load-threads.js';
 import { mergePauses } from '../load/merge-pauses.js';
 import { machineFacts, type ResourceTotals } from '../load/resource-probe.js';
-import { latencyStatistics, type Silence, steadyStateOf } from '../statistics/index.js';
+import { latencyStatistics, runIntervals, type Silence, steadyStateOf } from '../statistics/index.js';
 import { capacities, type MachineReading, machineLoad } from '../stores/probes/machine-watch.js';
-import { isConstant } from '../workload/schedule/index.js';
 import type { RunCollector } from './run-collector.js';
+import { isConstantLoad } from './success-watch.js';
 
 interface ResultsInput {
   id: string;
@@ -67,6 +67,12 @@ export function resultsOf(input: ResultsInput): Results {
   const measured = measuredFacts(input, run.end === 'completed' ? unstartedCount(input) : 0);
   const faults = reportsOfFaults(input);
   const generator = generatorFacts(input);
+  const isSteady =
+    measured.steadyState.notTested === null && faults.length === 0 && input.slicedSides === undefined;
+  const { opsPerSecond } = measured.total;
+  const intervals =
+    isSteady &&
+    runIntervals({ ...collector.series.until(endMs), opsPerSecond, latencies: collector.totals.latencies });
   return {
     schemaVersion: 1,
     run,
@@ -78,6 +84,7 @@ export function resultsOf(input: ResultsInput): Results {
     machine: machineFacts(),
     verdict: verdictOf({ ...verdictInput({ ...measured, generator, faults }, input), end: run.end }),
     ...measured,
+    ...(intervals && { intervals }),
     generator,
     ...(verification === undefined ? {} : { verification }),
     ...(recorded === undefined ? {} : { recorded }),
@@ -118,8 +125,7 @@ function measuredFacts({ plan, collector, machine }: RunSoFar, unstarted = 0): M
     ...totals.statistics({ measuredSeconds: measuredMs / 1000, timeoutMs: plan.timeoutMs, unstarted }),
     schedule: scheduleOutcome({ plan, collector }),
     steadyState: steadyStateOf({
-      windows: series.kept,
-      windowSeconds: (series.stride * plan.reportIntervalMs) / 1000,
+      ...series.until(endMs),
       isConstant: isConstantLoad(plan),
       // If rkv did not start the store, its CPU time cannot be told apart from that of other programs.
       machine: capacities(machine, { fromMs: plan.warmUpMs, countsOthers: startsStore(plan) }),
@@ -142,10 +148,6 @@ function unstartedCount({ plan, collector: { totals, health } }: RunSoFar): numb
 function reportsOfFaults({ plan, collector, faultOutcomes, topology }: RunSoFar): FaultReport[] {
   const { timeline, endMs } = collector;
   return faultReports(faultOutcomes.map(redactOutcome), { ...plan, timeline, endMs, topology });
-}
-
-function isConstantLoad({ trace, mode }: BenchPlan): boolean {
-  return trace === undefined && (mode.kind === 'max' || isConstant(mode.schedule.profile));
 }
 
 function runFacts(input: ResultsInput): Results['run'] {

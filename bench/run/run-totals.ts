@@ -80,6 +80,13 @@ export class RunTotals {
     return this.#operations.reduce((sum, { dropped }) => sum + dropped, 0);
   }
 
+  /** The response times of all successful operations. */
+  get latencies(): LatencyHistogram {
+    const all = new LatencyHistogram();
+    for (const { latencies } of this.#operations) all.merge(latencies);
+    return all;
+  }
+
   /** The errors, most frequent first. */
   get errors(): ErrorCount[] {
     return [...this.#errors.values()].sort((a, b) => b.count - a.count);

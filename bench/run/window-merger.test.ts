@@ -15,6 +15,7 @@ function report(index: number, toMs: number, isLast = false): WindowReport {
     outside: null,
     schedule: null,
     slices: null,
+    fine: new Float64Array(),
     thread: idleThread(),
   };
 }

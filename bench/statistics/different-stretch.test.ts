@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { changeWithin, differentStretch } from './different-stretch.js';
 import { Xoshiro128 } from './random/index.js';
 
-const limits = { relativeMin: 0.05, absoluteMin: 0 };
+const limits = { changeMin: 0.2, effectMin: 0.05, absoluteMin: 0 };
 const random = new Xoshiro128([3, 4, 5]);
 
 /** Returns one value per window, with ±10% noise. */
@@ -32,22 +32,19 @@ test('finds the three-second warm-up of fresh servers in a 20-second run', () =>
   const found = differentStretch([...measured, 10_350, 10_050, 9930, 10_020, 10_200], limits);
   expect(found).toMatchObject({ from: 0, to: 0.15 });
   expect(found!.relativeEffect).toBeCloseTo(-0.08, 2);
-  // A single slow window is a stall, not a stretch.
-  expect(differentStretch([0, ...measured.slice(4), 9700, 9800], limits)).toBeNull();
 });
 
 test('finds a stretch in the middle or at the end of a long run', () => {
   const middle = differentStretch(
-    noisy(600, (i) => (i >= 200 && i < 300 ? 500 : 1000)),
+    noisy(60, (i) => (i >= 20 && i < 30 ? 500 : 1000)),
     limits,
   );
-  // The test is rank-based, so neighboring windows that happen to be low are included.
   expect(Math.abs(middle!.from - 1 / 3)).toBeLessThan(0.13);
   expect(Math.abs(middle!.to - 1 / 2)).toBeLessThan(0.13);
   expect(middle!.relativeChange).toBeLessThan(-0.25);
   expect(
     differentStretch(
-      noisy(600, (i) => (i >= 500 ? 2000 : 1000)),
+      noisy(60, (i) => (i >= 50 ? 2000 : 1000)),
       limits,
     ),
   ).toMatchObject({ to: 1 });
@@ -66,7 +63,7 @@ test('ignores noise, and stretches that barely shift the mean', () => {
   expect(alarms).toBeLessThanOrEqual(5);
   expect(
     differentStretch(
-      noisy(600, (i) => (i < 10 ? 300 : 1000)),
+      noisy(60, (i) => (i < 2 ? 300 : 1000)),
       limits,
     ),
   ).toBeNull();

@@ -1,6 +1,6 @@
 // Finds a period in which a run was unusually fast or slow, such as a new store's first seconds, and measures
 // how far it shifts the run's mean.
-import { changePoints } from './change-points.js';
+import { autocorrelation } from './run-intervals.js';
 import { mean } from './significance.js';
 
 /**
@@ -13,108 +13,86 @@ export interface DifferentStretch {
   readonly relativeEffect: number;
 }
 
-interface EffectLimits {
-  /**
-   * The smallest effect on the overall mean that is reported, as a share of the mean and in absolute units.
-   */
-  readonly relativeMin: number;
+interface StretchLimits {
+  /** The smallest difference between the period and the rest, as a share and in absolute units. */
+  readonly changeMin: number;
   readonly absoluteMin: number;
+  /** The smallest effect on the overall mean, as a share. */
+  readonly effectMin: number;
+  /** Uses geometric means, for positive values that can grow a thousandfold. */
+  readonly isGeometric?: boolean;
 }
 
-/**
- * The significance level of the change point test. False positives are much rarer than this, because a change
- * must also exceed the `EffectLimits`, which noise rarely does.
- */
-const significance = 0.05;
-/** Adjacent values are averaged into at most this many blocks. Averaging also reduces autocorrelation. */
-const blocksMax = 40;
+/** A period must differ by this many standard errors. It is the best of hundreds, so the limit is high. */
+const standardErrorsMin = 5;
+/** A period has at least this many values. */
+const lengthMin = 2;
 
-export function differentStretch(values: readonly number[], limits: EffectLimits): DifferentStretch | null {
-  const blocks = inBlocks(values);
-  const first = differentStart(blocks);
-  const start = first === 0 ? null : oddPart(blocks, [first], limits);
-  if (start !== null) return start;
-  const changes = changePoints(blocks, significance).map(({ at }) => at);
-  return changes.length === 0 ? null : oddPart(blocks, changes, limits);
-}
-
-/**
- * Returns the period that shifts the mean the most. The baseline is the longest segment between change
- * points, so a gradual warm-up counts as one period.
- */
-function oddPart(
-  blocks: readonly number[],
-  changes: readonly number[],
-  { relativeMin, absoluteMin }: EffectLimits,
-): DifferentStretch | null {
-  const ends = [0, ...changes, blocks.length];
-  const parts = ends.slice(1).map((end, index) => ({ from: ends[index]!, to: end }));
-  const rest = parts.reduce((longest, part) => (lengthOf(part) >= lengthOf(longest) ? part : longest));
-  const usual = mean(blocks.slice(rest.from, rest.to));
-  const effect = mean(blocks) - usual;
-  if (usual === 0 || Math.abs(effect) <= Math.max(absoluteMin, relativeMin * usual)) return null;
-  const moves = ({ from, to }: Part): number =>
-    blocks.slice(from, to).reduce((sum, value) => sum + value - usual, 0) * Math.sign(effect);
-  const shiftOf = (part: Part): number => moves(part) / lengthOf(part);
-  // Ignore segments that differ only slightly from the baseline.
-  const oddMin = Math.max(relativeMin * usual, Math.max(...parts.map(shiftOf)) / 4);
-  const odd = joinNeighbours(parts.filter((part) => shiftOf(part) > oddMin));
-  const [one] = odd;
-  if (one === undefined) return null;
-  const side = odd.reduce((most, part) => (moves(part) > moves(most) ? part : most), one);
+/** Finds the period of at most half of the series that differs most from the rest, if it is large and significant. */
+export function differentStretch(series: readonly number[], limits: StretchLimits): DifferentStretch | null {
+  const values = limits.isGeometric ? series.map((value) => Math.log(Math.max(value, 1e-4))) : series;
+  const { from, to } = widened(values, strongestPeriod(values));
+  if (to === 0) return null;
+  const [own, rest] = [values.slice(from, to), [...values.slice(0, from), ...values.slice(to)]];
+  if (Math.abs(mean(own) - mean(rest)) <= standardErrorsMin * standardError(rest, own.length)) return null;
+  const levelOf = (part: readonly number[]): number =>
+    limits.isGeometric ? Math.exp(mean(part)) : mean(part);
+  const [inside, usual, whole] = [levelOf(own), levelOf(rest), levelOf(values)];
+  // The change is measured against the lower level, so that it does not matter which level lasted longer.
+  const isLarge =
+    Math.abs(inside - usual) > Math.max(limits.absoluteMin, limits.changeMin * Math.min(inside, usual)) &&
+    Math.max(whole, usual) > (1 + limits.effectMin) * Math.min(whole, usual);
+  if (usual === 0 || !isLarge) return null;
+  const { length } = values;
   return {
-    from: side.from / blocks.length,
-    to: side.to / blocks.length,
-    relativeChange: mean(blocks.slice(side.from, side.to)) / usual - 1,
-    relativeEffect: effect / usual,
+    from: from / length,
+    to: to / length,
+    relativeChange: inside / usual - 1,
+    relativeEffect: whole / usual - 1,
   };
 }
 
-/**
- * A value is an outlier if it is more than this many standard deviations from the median. The standard
- * deviation is estimated from the median absolute deviation.
- */
-const deviationsMax = 5;
-/** The minimum number of leading outliers. A single outlier may just be a stall. */
-const startMin = 2;
-
-/**
- * Counts the values at the start of the series that are all far above, or all far below, the median of the
- * second half. A rank test would miss them in a short run, because they are few and ranks ignore the size of
- * a difference.
- */
-function differentStart(values: readonly number[]): number {
-  const half = values.slice(values.length >> 1);
-  if (half.length < startMin) return 0;
-  const middle = medianOf(half);
-  const spread = 1.4826 * medianOf(half.map((value) => Math.abs(value - middle)));
-  const limit = deviationsMax * Math.max(spread, middle / 100);
-  const isLower = values[0]! < middle;
-  const end = values.findIndex((value) => (isLower ? middle - value : value - middle) <= limit);
-  return end >= startMin && end <= values.length / 2 ? end : 0;
+interface Period {
+  from: number;
+  to: number;
 }
 
-function medianOf(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1]!;
+/** A gradual change, such as a warm-up, belongs to the period as long as it keeps this share of its depth. */
+const tailShareMin = 0.25;
+
+function widened(values: readonly number[], { from, to }: Period): Period {
+  if (to === 0) return { from, to };
+  const usual = mean([...values.slice(0, from), ...values.slice(to)]);
+  const depth = mean(values.slice(from, to)) - usual;
+  const isTail = (at: number): boolean => ((values[at] ?? usual) - usual) / depth > tailShareMin;
+  const period = { from, to };
+  while (2 * (period.to - period.from) < values.length && isTail(period.to)) period.to++;
+  while (2 * (period.to - period.from) < values.length && isTail(period.from - 1)) period.from--;
+  return period;
 }
 
-interface Part {
-  readonly from: number;
-  readonly to: number;
-}
-
-function joinNeighbours(parts: readonly Part[]): Part[] {
-  const joined: Part[] = [];
-  for (const part of parts) {
-    const last = joined.at(-1);
-    if (last?.to === part.from) joined[joined.length - 1] = { from: last.from, to: part.to };
-    else joined.push(part);
+function strongestPeriod(values: readonly number[]): Period {
+  const { length } = values;
+  const whole = mean(values);
+  let best = { from: 0, to: 0, strength: 0 };
+  for (let from = 0; from < length; from++) {
+    let excess = 0;
+    for (let to = from + 1; to <= Math.min(length, from + Math.ceil(length / 2)); to++) {
+      excess += values[to - 1]! - whole;
+      const strength = excess ** 2 / ((to - from) * (length - to + from));
+      if (to - from >= lengthMin && strength > best.strength) best = { from, to, strength };
+    }
   }
-  return joined;
+  return best;
 }
 
-function lengthOf({ from, to }: Part): number {
-  return to - from;
+/** Estimates how much noise like that of `rest` moves the mean of `count` values against the mean of `rest`. */
+function standardError(rest: readonly number[], count: number): number {
+  const deviations = rest.map((value) => value - mean(rest));
+  const variance = deviations.reduce((sum, value) => sum + value * value, 0) / (rest.length - 1);
+  const phi = Math.min(0.9, autocorrelation(deviations));
+  const independent = (values: number): number => Math.max(1, (values * (1 - phi)) / (1 + phi));
+  return Math.sqrt(variance * (1 / independent(count) + 1 / independent(rest.length)));
 }
 
 /** Returns the relative difference between a series inside and outside a period. */
@@ -127,16 +105,4 @@ export function changeWithin(
   const outside = [...values.slice(0, first), ...values.slice(end)];
   if (inside.length === 0 || outside.length === 0) return 0;
   return mean(inside) / mean(outside) - 1;
-}
-
-function inBlocks(values: readonly number[]): number[] {
-  const count = Math.min(values.length, blocksMax);
-  return Array.from({ length: count }, (_, block) =>
-    mean(
-      values.slice(
-        Math.floor((block * values.length) / count),
-        Math.floor(((block + 1) * values.length) / count),
-      ),
-    ),
-  );
 }

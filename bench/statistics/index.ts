@@ -1,5 +1,6 @@
 /** Latency statistics, metrics, thresholds and significance tests. */
 export { changePoints } from './change-points.js';
+export { addSuccesses, FineCounts, FineSeries, fineSliceMs } from './fine-series.js';
 export { inclusiveLatencies } from './inclusive-latencies.js';
 export {
   LatencyHistogram,
@@ -21,6 +22,7 @@ export {
   unitOf,
   wholeRunMetric,
 } from './metric.js';
+export { runIntervals } from './run-intervals.js';
 export {
   differenceInterval,
   holm,
@@ -32,4 +34,4 @@ export {
   studentQuantile,
 } from './significance.js';
 export { type Silence, SilenceWatch } from './silences.js';
-export { hasSettled, settlingWindows, steadyStateOf, type WindowSample, windowsMin } from './steady-state.js';
+export { hasSettled, settlingWindows, steadySecondsMin, steadyStateOf } from './steady-state.js';

@@ -12,6 +12,7 @@ import {
   statistics as table,
 } from '../../results/metrics.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
+import { formatLatencyMs } from '../../results/text/formats.js';
 import { isLowerBound } from '../../results/unanswered.js';
 import { outageOf, type Reading, slowestRecoveryOf } from './failover-metrics.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
@@ -161,11 +162,11 @@ export function formatMetric(value: number, statistic: StatisticName): string {
     case 'share':
       return `${significant(value * 100)}%`;
     case 'ms':
-      return value < 1 ? `${significant(value * 1000)} µs` : `${significant(value)} ms`;
+      return formatLatencyMs(value);
     case 's':
       return value > 0 && value < 0.1 ? '<0.1 s' : `${significant(value)} s`;
     case 'us/op':
-      return `${significant(value)} µs`;
+      return formatLatencyMs(value / 1000);
     case 'bytes':
       return bytesText(value);
     case 'bytes/s':

@@ -67,7 +67,7 @@ describe('metrics', () => {
     expect(formatMetric(12_345.6, 'rate')).toBe('12,346 ops/s');
     expect(formatMetric(0.0012, 'errors')).toBe('0.12%');
     expect(formatMetric(0.0421, 'p99')).toBe('42.1 µs');
-    expect(formatMetric(1804.4, 'p99')).toBe('1800 ms');
+    expect(formatMetric(1804.4, 'p99')).toBe('1.8 s');
   });
 });
 

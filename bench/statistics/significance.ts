@@ -211,12 +211,12 @@ export interface TrendTest {
 /**
  * Runs the Mann-Kendall trend test on at least three values, and returns it with the Theil-Sen slope. Both
  * only compare pairs of values, so they are robust to outliers and assume no distribution. The p-value is an
- * approximation that is good from ten values on. It takes O(n²) time.
+ * approximation that is good from ten values on. It takes O(n²) time. `varianceFactor` allows for autocorrelation.
  *
  * @example
  * mannKendall([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]); // slope 1, p-value below 0.0001
  */
-export function mannKendall(values: readonly number[]): TrendTest {
+export function mannKendall(values: readonly number[], varianceFactor = 1): TrendTest {
   const n = values.length;
   const slopes = new Float64Array((n * (n - 1)) / 2);
   let s = 0;
@@ -228,7 +228,7 @@ export function mannKendall(values: readonly number[]): TrendTest {
       slopes[at++] = rise / (j - i);
     }
   }
-  const variance = (n * (n - 1) * (2 * n + 5) - tiesOf(values)) / 18;
+  const variance = (varianceFactor * (n * (n - 1) * (2 * n + 5) - tiesOf(values))) / 18;
   // Apply a continuity correction, because the Mann-Kendall statistic S is discrete.
   const z = s === 0 || variance <= 0 ? 0 : (s - Math.sign(s)) / Math.sqrt(variance);
   return { pValue: twoSided(z), slope: medianOf(slopes) };

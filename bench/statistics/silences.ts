@@ -41,6 +41,12 @@ interface SilenceContext {
 
 export class SilenceWatch {
   #silences: Silence[] = [];
+  readonly #lengthMsMin: number;
+
+  /** Shorter silences than `lengthMsMin` are ordinary jitter. */
+  constructor(lengthMsMin = 0) {
+    this.#lengthMsMin = lengthMsMin;
+  }
 
   /** Must be called for each window, in order. */
   add({ fromMs, toMs, ok, offered }: WatchedWindow): void {
@@ -65,7 +71,9 @@ export class SilenceWatch {
     return this.#silences.filter((silence) => {
       const lengthMs = silence.toMs - silence.fromMs;
       const share = offered === null ? lengthMs / measuredMs : silence.offered / offered;
-      return lengthMs > pauseMs && Math.max(0, 1 - share) ** ok < probabilityMax;
+      return (
+        lengthMs > pauseMs && lengthMs >= this.#lengthMsMin && Math.max(0, 1 - share) ** ok < probabilityMax
+      );
     });
   }
 }

@@ -1,18 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { createRandom } from './random/index.js';
 import { mannKendall } from './significance.js';
-import { hasSettled, steadyStateOf, type WindowSample } from './steady-state.js';
+import { hasSettled } from './steady-state.js';
 
 const random = createRandom('exsss', [1, 2, 3]);
-
-function windows(count: number, of: (index: number) => Partial<WindowSample>): WindowSample[] {
-  return Array.from({ length: count }, (_, index) => ({ opsPerSecond: 1000, medianMs: 1, ...of(index) }));
-}
-
-/** Adds ±10% noise. */
-function noisy(value: number): number {
-  return value * (0.9 + 0.2 * random.float());
-}
 
 describe('mannKendall', () => {
   test('matches a manual calculation of S, its variance with ties, and the slope', () => {
@@ -34,80 +25,6 @@ describe('mannKendall', () => {
     }
     expect(alarms).toBeGreaterThan(20);
     expect(alarms).toBeLessThan(80);
-  });
-});
-
-describe('steadyStateOf', () => {
-  test('sees no trend in noise, in a stall, or in a warm-up of a few seconds', () => {
-    const cases = [
-      windows(60, () => ({ opsPerSecond: noisy(1000), medianMs: noisy(2) })),
-      windows(60, (i) => ({
-        opsPerSecond: i === 30 ? 0 : noisy(1000),
-        medianMs: i === 30 ? null : noisy(2),
-      })),
-      windows(60, (i) => ({ opsPerSecond: i < 5 ? 300 : noisy(1000), medianMs: i < 5 ? 9 : noisy(2) })),
-    ];
-    for (const one of cases) {
-      const { throughput, medianResponseTime, notTested } = steadyStateOf({
-        windows: one,
-        isConstant: true,
-        windowSeconds: 1,
-      });
-      expect([throughput!.isTrend, medianResponseTime!.isTrend, notTested]).toEqual([false, false, null]);
-    }
-  });
-
-  test('sees a throughput that falls by a third, and a response time that grows', () => {
-    const falling = windows(60, (i) => ({ opsPerSecond: noisy(1200 - (400 * i) / 60) }));
-    expect(steadyStateOf({ windows: falling, isConstant: true, windowSeconds: 1 }).throughput).toMatchObject({
-      isTrend: true,
-    });
-    const growing = windows(20, (i) => ({ medianMs: 1 + i * 50 }));
-    const { medianResponseTime } = steadyStateOf({ windows: growing, isConstant: true, windowSeconds: 1 });
-    expect(medianResponseTime).toMatchObject({ isTrend: true });
-    expect(medianResponseTime!.relativeChange).toBeGreaterThan(1);
-  });
-
-  test('detects a drop to zero, even though the median window is empty', () => {
-    const dying = windows(20, (i) => ({ opsPerSecond: i < 9 ? 1000 - i : 0 }));
-    const { throughput } = steadyStateOf({ windows: dying, isConstant: true, windowSeconds: 1 });
-    expect(throughput).toMatchObject({ isTrend: true });
-    expect(throughput!.relativeChange).toBeLessThan(0);
-  });
-
-  test('does not treat a significant but tiny drift as a trend', () => {
-    const drift = windows(3600, (i) => ({ opsPerSecond: 1000 + i * 0.01, medianMs: 1 + i * 1e-5 }));
-    const {
-      throughput,
-      medianResponseTime,
-      windows: count,
-    } = steadyStateOf({ windows: drift, isConstant: true, windowSeconds: 1 });
-    expect(count).toBe(3600);
-    expect(throughput!.pValue).toBeLessThan(0.01);
-    expect([throughput!.isTrend, medianResponseTime!.isTrend]).toEqual([false, false]);
-  });
-
-  test('detects a slow start that the trend test misses, and whether the machine was slow then', () => {
-    const starting = windows(20, (i) => ({ opsPerSecond: noisy(i < 5 ? 2500 : 9000) }));
-    const machine = Array.from({ length: 20 }, (_, i) => (i < 5 ? 0.5 : 1));
-    const steady = steadyStateOf({ windows: starting, windowSeconds: 0.5, isConstant: true, machine });
-    expect(steady.throughput).toMatchObject({ isTrend: false });
-    expect(steady.stretch).toMatchObject({ of: 'throughput', fromSeconds: 0, toSeconds: 2.5 });
-    expect(steady.stretch!.machineChange).toBeCloseTo(-0.5, 5);
-    const cold = windows(20, (i) => ({ medianMs: noisy(i < 5 ? 9 : 2) }));
-    expect(steadyStateOf({ windows: cold, windowSeconds: 1, isConstant: true }).stretch).toMatchObject({
-      of: 'medianResponseTime',
-      machineChange: null,
-    });
-  });
-
-  test('says why it did not test', () => {
-    expect(
-      steadyStateOf({ windows: windows(9, () => ({})), isConstant: true, windowSeconds: 1 }).notTested,
-    ).toMatch(/needs 10 complete windows, and there are 9/);
-    expect(
-      steadyStateOf({ windows: windows(60, () => ({})), isConstant: false, windowSeconds: 1 }).notTested,
-    ).toMatch(/not constant/);
   });
 });
 

@@ -1,67 +1,78 @@
-// Tests whether a run was in a steady state, by looking for a trend or an unusual period in its throughput
-// and median latency. A finding must be both statistically significant and large: over hours even a tiny
-// drift is significant, and in a short run noise can look large.
+// Tests whether a run was in a steady state, by looking for a trend or a step in its throughput and median
+// latency. A finding must be large, and must stand out from the run's own noise: over hours even a tiny drift is
+// significant, and in a short run noise can look large. Noise itself only widens the run's intervals.
 import type { SteadyState, Stretch, Trend } from '../../results/schema.js';
 import { changeWithin, differentStretch } from './different-stretch.js';
+import { FineSample } from './fine-series.js';
+import { autocorrelation } from './run-intervals.js';
 import { mannKendall, mean } from './significance.js';
 
 const steadyStateTest = 'Mann-Kendall trend test with the Theil-Sen slope';
 const significance = 0.01;
-/** The smallest changes over the measured phase that matter, relative to the median window. */
-const throughputChangeMin = 0.1;
-const latencyChangeMin = 0.5;
-/** Changes in median latency below this value are ignored, because they occur on any machine. */
-const latencyChangeMsMin = 0.1;
-/** Smaller changes in machine speed are normal and never affect a verdict. */
-const machineChangeMin = 0.05;
-/** The number of complete windows that the test needs. */
-export const windowsMin = 10;
-/** Longer runs are sampled evenly down to this many windows, which also reduces autocorrelation. */
-const windowsTestedMax = 200;
 
-export interface WindowSample {
-  opsPerSecond: number;
-  /** null for a window without a success. */
-  medianMs: number | null;
-}
+/** The smallest changes that matter, relative to the usual level. */
+const limits = {
+  throughput: { trendMin: 0.1, changeMin: 0.2, effectMin: 0.05, absoluteMin: 0 },
+  // Changes in median latency below 0.1 ms occur on any machine.
+  medianResponseTime: { trendMin: 0.5, changeMin: 0.5, effectMin: 0.25, absoluteMin: 0.1, isGeometric: true },
+  machine: { trendMin: 0.05, absoluteMin: 0 },
+};
+/** A shorter run cannot show whether a change lasts. */
+export const steadySecondsMin = 3;
+/** Samples are merged into at most this many windows, which reduces their noise and autocorrelation. */
+const windowsMax = 40;
+/** A trend test needs this many values. The machine is read less often, and only explains other findings. */
+const valuesMin = 10;
+const machineReadingsMin = 4;
 
 interface SteadyStateInput {
-  /** Evenly spaced samples. */
-  windows: readonly WindowSample[];
-  windowSeconds: number;
+  /** Consecutive samples of equal length. */
+  samples: readonly FineSample[];
+  sampleSeconds: number;
   /** The offered load was constant. */
   isConstant: boolean;
-  /** The CPU capacity available to the run in each window. Empty if unknown. */
+  /** The CPU capacity available to the run, at even intervals. Empty if unknown. */
   machine?: readonly number[];
 }
 
 export function steadyStateOf({
-  windows,
-  windowSeconds,
+  samples,
+  sampleSeconds,
   isConstant,
   machine = [],
 }: SteadyStateInput): SteadyState {
+  const windows = inGroups(samples, Math.min(windowsMax, samples.length >> 1));
+  const seconds = samples.length * sampleSeconds;
   const base = { test: steadyStateTest, windows: windows.length, throughput: null, medianResponseTime: null };
   if (!isConstant) return { ...base, notTested: 'the offered rate was not constant' };
-  if (windows.length < windowsMin) {
-    const notTested = `the test needs ${windowsMin} complete windows, and there are ${windows.length}`;
-    return { ...base, notTested };
-  }
-  const tested = thinned(windows);
-  const medians = tested.flatMap(({ medianMs }) => (medianMs === null ? [] : [medianMs]));
+  // A warm-up that ends within a sample costs that sample.
+  if (seconds < steadySecondsMin - 0.15)
+    return { ...base, notTested: `the test needs ${steadySecondsMin} s of steady load` };
+  const merged = windows.map((own) => own.reduce((sum, sample) => sum.add(sample), new FineSample()));
+  const rates = merged.map(({ count }, index) => count / (windows[index]!.length * sampleSeconds));
+  const medians = filledIn(merged.map((sample) => sample.medianMs()));
+  const capacities =
+    machine.length < machineReadingsMin
+      ? []
+      : inGroups(machine, Math.min(windowsMax, machine.length)).map(mean);
   return {
     ...base,
-    throughput: trendOf(
-      tested.map(({ opsPerSecond }) => opsPerSecond),
-      throughputChangeMin,
-      0,
-    ),
-    medianResponseTime:
-      medians.length < windowsMin ? null : trendOf(medians, latencyChangeMin, latencyChangeMsMin),
-    machine: machine.length < windowsMin ? null : trendOf(thinned(machine), machineChangeMin, 0),
-    stretch: stretchAmong({ windows, windowSeconds, machine }),
+    throughput: trendOf(rates, limits.throughput),
+    medianResponseTime: medians.length === 0 ? null : trendOf(medians, limits.medianResponseTime),
+    machine: capacities.length === 0 ? null : trendOf(capacities, limits.machine),
+    stretch:
+      stretchOf('throughput', rates, { seconds, capacities }) ??
+      // An open loop keeps its throughput constant, so only latency shows a change.
+      stretchOf('medianResponseTime', medians, { seconds, capacities }),
     notTested: null,
   };
+}
+
+/** Gives a window without a success the latency of the next one, where its operations ended. */
+function filledIn(medians: readonly (number | null)[]): number[] {
+  const last = medians.findLast((value) => value !== null);
+  if (last == null) return [];
+  return medians.map((_, index) => medians.slice(index).find((value) => value !== null) ?? last);
 }
 
 /**
@@ -82,52 +93,40 @@ export function hasSettled(speeds: readonly number[]): boolean {
   return before > 0 && last <= before * (1 + gainMax);
 }
 
-function trendOf(values: readonly number[], relativeMin: number, absoluteMin: number): Trend {
-  const { pValue, slope } = mannKendall(values);
+function trendOf(values: readonly number[], { trendMin, absoluteMin }: typeof limits.machine): Trend {
+  const { slope } = mannKendall(values);
+  const residuals = values.map((value, index) => value - slope * index);
+  const phi = Math.min(0.9, autocorrelation(residuals.map((value) => value - mean(residuals))));
+  // Noise with a memory wanders, and holds the evidence of fewer independent values.
+  const { pValue } = mannKendall(values, (1 + phi) / (1 - phi));
   const change = slope * (values.length - 1);
-  const middle = [...values].sort((a, b) => a - b)[values.length >> 1]!;
+  const middle = values.toSorted((a, b) => a - b)[values.length >> 1]!;
   // The median is zero when most windows are empty; the mean still shows a change.
   const usual = middle === 0 ? mean(values) : middle;
   const relativeChange = usual === 0 ? 0 : change / usual;
-  const isTrend =
-    pValue < significance && Math.abs(relativeChange) > relativeMin && Math.abs(change) > absoluteMin;
-  return { pValue, relativeChange, isTrend };
+  const isLarge = Math.abs(relativeChange) > trendMin && Math.abs(change) > absoluteMin;
+  return { pValue, relativeChange, isTrend: isLarge && (pValue < significance || values.length < valuesMin) };
 }
 
-/**
- * Looks for an unusual period in throughput, and then in median latency. Latency is needed because an open
- * loop keeps throughput constant.
- */
-function stretchAmong({
-  windows,
-  windowSeconds,
-  machine,
-}: Required<Pick<SteadyStateInput, 'windows' | 'windowSeconds' | 'machine'>>): Stretch | null {
-  const medians = windows.flatMap(({ medianMs }) => medianMs ?? []);
-  const rates = windows.map(({ opsPerSecond }) => opsPerSecond);
-  // A linear trend shifts the mean by half of its total change, so use half of the trend limits.
-  const inThroughput = differentStretch(rates, { relativeMin: throughputChangeMin / 2, absoluteMin: 0 });
-  const found =
-    inThroughput ??
-    (medians.length < windows.length
-      ? null
-      : differentStretch(medians, {
-          relativeMin: latencyChangeMin / 2,
-          absoluteMin: latencyChangeMsMin / 2,
-        }));
+function stretchOf(
+  of: Stretch['of'],
+  values: readonly number[],
+  { seconds, capacities }: { seconds: number; capacities: readonly number[] },
+): Stretch | null {
+  const found = differentStretch(values, limits[of]);
   if (found === null) return null;
-  const seconds = windows.length * windowSeconds;
   return {
-    of: found === inThroughput ? 'throughput' : 'medianResponseTime',
+    of,
     fromSeconds: found.from * seconds,
     toSeconds: found.to * seconds,
     relativeChange: found.relativeChange,
     relativeEffect: found.relativeEffect,
-    machineChange: machine.length < windowsMin ? null : changeWithin(machine, found),
+    machineChange: capacities.length === 0 ? null : changeWithin(capacities, found),
   };
 }
 
-function thinned<T>(windows: readonly T[]): T[] {
-  const count = Math.min(windows.length, windowsTestedMax);
-  return Array.from({ length: count }, (_, i) => windows[Math.floor((i * windows.length) / count)]!);
+/** Splits the values into `count` consecutive groups of nearly equal size. */
+function inGroups<T>(values: readonly T[], count: number): T[][] {
+  const edge = (group: number): number => Math.floor((group * values.length) / count);
+  return Array.from({ length: count }, (_, group) => values.slice(edge(group), edge(group + 1)));
 }

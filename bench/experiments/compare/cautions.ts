@@ -26,6 +26,10 @@ export function settingCautions(a: Side, b: Side, design: Design): string[] {
     cautions.push(
       `${sides} differ in ${differences.length} settings, and any of them may explain a difference`,
     );
+  if (new Set([...a.runs, ...b.runs].flatMap(({ generator }) => generator.pacing ?? [])).size > 1)
+    cautions.push(
+      `only some runs busy-polled, and the others include more of rkv's own delay; use --no-busy-poll for all`,
+    );
   if (machines.size > 1) cautions.push(`${sides} ran on different machines: ${[...machines].join(', ')}`);
   return cautions;
 }

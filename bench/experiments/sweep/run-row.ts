@@ -22,7 +22,7 @@ export function measuredRow(results: Results, folder: string): RunResult {
   const { checks } = conclusionOf(results);
   const { verdict, reason } = judge(results, checks);
   const flaws = flawsOf(results, limits.sweep).filter(({ cause }) => cause === 'generator');
-  const dataIn = (results.store?.totals as { dataIn?: string } | undefined)?.dataIn;
+  const dataIn = results.store?.totals?.dataIn;
   const faults = runFaults(results);
   return {
     folder,

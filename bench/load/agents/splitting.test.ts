@@ -38,6 +38,7 @@ function windowOf(latenciesUs: readonly number[], failures: number): WindowRepor
     outside: null,
     schedule: { offered: latenciesUs.length, offeredMeasured: 0, dropped: 0, backlog: 0, limitedUs: 0 },
     slices: null,
+    fine: new Float64Array(),
     thread: idleThread(),
   };
   return deserialize(serialize(report)) as WindowReport;
