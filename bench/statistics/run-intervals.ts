@@ -8,7 +8,7 @@ import { type Interval, mean, normalQuantile, studentQuantile } from './signific
 
 const confidence = 0.95;
 /** The number of slow cosine waves that estimate the variance. Fewer allow for a longer memory in the noise. */
-const waves = 4;
+const waves = 3;
 /** A run cannot tell a longer memory than this from a trend, which the verdict reports. */
 const correlationMax = 0.95;
 /** Variation within one bucket of a sample is invisible, so a percentile's margin is at least half a bucket. */
