@@ -21,7 +21,7 @@ import {
 import { writeJunit } from '../../report/files/index.js';
 import { drawComparison } from '../../run/draw-charts.js';
 import { defaultMaxTime } from '../paired/compare-in-slices.js';
-import { slicedDurationMs } from '../paired/timetable.js';
+import { slicedDurationsMs } from '../paired/timetable.js';
 import { ArgumentReader } from '../read-arguments.js';
 import { runSeries } from '../series/run-series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
@@ -107,7 +107,7 @@ function options(yargs: Argv): Argv {
       store:
         'Side to compare; give it at least twice, the baseline first. A kind or a path is started fresh for every pair, and takes a label and arguments: "new=./src/valkey-server --io-threads 4". A URL names a running store',
       config: 'Configuration file with the load for all sides of --store',
-      duration: `How long each side is measured in each pair (default ${slicedDurationMs / 1000}s in slices)`,
+      duration: `How long each side is measured in each pair (default ${slicedDurationsMs.seen / 1000}s in slices, or ${slicedDurationsMs.unseen / 1000}s for remote stores)`,
       results: 'Results folder; each comparison gets a subfolder (default results)',
       charts: 'Draw comparison.png next to the runs (--no-charts turns it off)',
       json: 'Print the comparison as JSON',

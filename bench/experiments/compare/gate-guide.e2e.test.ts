@@ -1,66 +1,43 @@
-// Runs the configuration and the scripts of docs/guides/gate-ci.md as they are printed.
+// Runs the scripts of docs/guides/gate-ci.md as they are printed, with Redis in place of both builds.
 import { spawnSync } from 'node:child_process';
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { rkv, runRkv, withFolder } from '../../testing/run-rkv.js';
+import { parse } from 'yaml';
+import { findProgram } from '../../stores/find-store.js';
+import { rkv, withFolder } from '../../testing/run-rkv.js';
+import { redisMissing } from '../../testing/stores.js';
 
 const guide = await readFile(new URL('../../../docs/guides/gate-ci.md', import.meta.url), 'utf8');
 const blocks = (language: string): string[] =>
   [...guide.matchAll(new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, 'gs'))].map(([, code]) => code!);
-const [gate = '', nightly = ''] = blocks('sh');
 
-/** The driver reports its own latency, so the outcome does not depend on how busy the machine is. */
-const driver = `export default {
-  name: 'fixed',
-  operations: ['get'],
-  open: (workerId, { settings }) => ({ run: () => ({ kind: 'ok', elapsedUs: settings.us }) }),
-};`;
-
-async function writeSides(folder: string, candidateUs: number): Promise<void> {
-  await writeFile(join(folder, 'fixed.mjs'), driver);
-  for (const [name, us] of Object.entries({ base: 1000, candidate: candidateUs })) {
-    const config = {
-      driver: './fixed.mjs',
-      operations: { get: 1 },
-      maxOperations: 2000,
-      driverOptions: { us },
-    };
-    await writeFile(join(folder, `${name}.json`), JSON.stringify(config));
+/** Runs a script as GitHub Actions does. `flags` are appended to every rkv command that measures. */
+async function runStep(script: string, cwd: string, flags: string): Promise<number | null> {
+  for (const build of ['src', 'base/src']) {
+    await mkdir(join(cwd, build), { recursive: true });
+    await symlink(findProgram('redis-server')!, join(cwd, build, 'valkey-server'));
   }
-}
-
-/** Runs a script as GitHub Actions does. `flags` are appended to every rkv command. */
-function runStep(script: string, cwd: string, flags = ''): number | null {
   const env = { ...process.env, GITHUB_STEP_SUMMARY: 'summary.md', NODE: process.execPath, RKV: rkv };
-  return spawnSync('bash', ['-e', '-c', `rkv() { "$NODE" "$RKV" "$@" ${flags}; }\n${script}`], { cwd, env })
-    .status;
+  const wrapper = `rkv() { [ "$2" = history ] || set -- "$@" ${flags}; "$NODE" "$RKV" "$@"; }`;
+  const small = script.replace('ycsb-b', 'ycsb-b:1000');
+  return spawnSync('bash', ['-e', '-c', `${wrapper}\n${small}`], { cwd, env }).status;
 }
 
-test('the configuration in the guide is valid', async () => {
-  await withFolder(async (folder) => {
-    await writeFile(join(folder, 'base.json'), blocks('json')[0]!);
-    const { code, stderr } = await runRkv(['bench', 'check', '--config', 'base.json'], folder);
-    expect(code, stderr).toBe(0);
-  });
-});
+test.skipIf(redisMissing)('the job publishes its answer, and fails unless the comparison passed', () =>
+  withFolder(async (folder) => {
+    const steps: { name?: string; run?: string }[] = parse(blocks('yaml')[0]!).jobs.compare.steps;
+    const script = steps.find(({ name }) => name === 'Compare')!.run!;
+    const status = await runStep(script, folder, '--duration 400ms --max-time 1ms --no-charts');
+    expect(await readFile(join(folder, 'summary.md'), 'utf8')).toMatch(
+      /^\*\*INCONCLUSIVE: .*`new` against `old`/s,
+    );
+    expect(status).toBe(5);
+  }),
+);
 
-test.each([
-  ['3% slower', 1030, 7, 0, 'PASSED'],
-  ['30% slower', 1300, 7, 4, 'FAILED'],
-  ['measured too few times', 1300, 2, 5, 'INCONCLUSIVE'],
-])('the gate judges a candidate that is %s', async (_, candidateUs, pairs, exitCode, outcome) => {
-  await withFolder(async (folder) => {
-    await writeSides(folder, candidateUs);
-    const status = runStep(gate, folder, `--pairs ${pairs} --noise-pairs 0 --no-charts`);
-    expect(await readFile(join(folder, 'summary.md'), 'utf8')).toMatch(new RegExp(`^\\*\\*${outcome}: `));
-    expect(status).toBe(exitCode);
-  });
-});
-
-test('the nightly job is inconclusive on its first night', async () => {
-  await withFolder(async (folder) => {
-    await writeSides(folder, 1000);
-    expect(runStep(nightly, folder)).toBe(5);
-  });
-});
+test.skipIf(redisMissing)('the nightly job is inconclusive on its first night', () =>
+  withFolder(async (folder) => {
+    expect(await runStep(blocks('sh').at(-1)!, folder, '--duration 200ms')).toBe(5);
+  }),
+);

@@ -7,7 +7,7 @@ import { plannedMs } from '../../load/load-plan.js';
 import { type Metric, metricValue } from '../../statistics/index.js';
 import { compareInSlices } from '../paired/compare-in-slices.js';
 import { sliceObstacle } from '../paired/slice-obstacle.js';
-import { slicedDurationMs } from '../paired/timetable.js';
+import { defaultDurationMs } from '../paired/timetable.js';
 import type { Series } from '../series/series.js';
 import { compareSides, ratioMetrics, tooFewText } from './compare-sides.js';
 import type { Comparison, Side } from './comparison.js';
@@ -44,20 +44,25 @@ export function planComparison(request: Request): (series: Series) => Promise<Co
   const { method, pairs, noisePairs, areFiles } = request;
   if (method === 'runs' || (pairs ?? noisePairs) !== undefined)
     return (series) => inWholeRuns(series, request, { isClassic: areFiles });
-  const obstacle = sliceObstacle(withDuration(request.sides, slicedDurationMs));
+  const sliced = withDuration(request.sides, defaultDurationMs(request.sides.map(({ plan }) => plan)));
+  const obstacle = sliceObstacle(sliced);
   if (obstacle === undefined || (method === 'slices' && obstacle.canBeOverruled))
-    return (series) => inSlices(series, request);
+    return (series) => inSlices(series, request, sliced);
   if (method === undefined)
     return (series) => inWholeRuns(series, request, { isClassic: areFiles, reason: obstacle.reason });
   const message = `slices do not apply, because ${obstacle.reason}; use --method runs`;
   throw new ConfigurationError([{ path: '--method', message }]);
 }
 
-async function inSlices(series: Series, request: Request): Promise<Comparison> {
+async function inSlices(
+  series: Series,
+  request: Request,
+  sliced: readonly PlannedSide[],
+): Promise<Comparison> {
   const startedMs = performance.now();
   const { comparison, unsuitable } = await compareInSlices(series, {
     ...request,
-    sides: inFolders(withDuration(request.sides, slicedDurationMs), series),
+    sides: inFolders(sliced, series),
     chooseGate: (isMeasured) => chooseGate(request.metrics, request.sides[0]!.plan, isMeasured),
   });
   if (unsuitable === undefined) return comparison;

@@ -1,10 +1,14 @@
 // The timetable of a run in slices, on the run's own clock: a warm-up, short slices, and in some pairs one
 // long slice that takes the second half. All slices end on a fixed grid, so the sides stay in step, and every
 // phase consists of whole report windows.
-import type { BenchPlan } from '../../config/bench-plan.js';
+import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
+import { listeningProcesses } from './listening-processes.js';
 
-/** How long each side is measured in each pair, unless the user sets a duration. */
-export const slicedDurationMs = 2000;
+/**
+ * How long each side is measured in each pair, unless the user sets a duration. If rkv cannot see the stores'
+ * processes, only the long slices can reveal deferred work, so they are longer.
+ */
+export const slicedDurationsMs = { seen: 2000, unseen: 4000 };
 export const sliceMsMin = 20;
 export const windowsPerRun = 8;
 
@@ -12,6 +16,12 @@ export const windowsPerRun = 8;
 const latenciesPerSlice = { wanted: 25, min: 5 };
 /** A slice lasts this many times as long as it takes to read the store's CPU time. */
 const readingsPerSlice = 10;
+
+export function defaultDurationMs(plans: readonly BenchPlan[]): number {
+  const isSeen = (plan: BenchPlan): boolean =>
+    startsStore(plan) ? process.platform === 'linux' : listeningProcesses(plan.endpoints).length > 0;
+  return plans.every(isSeen) ? slicedDurationsMs.seen : slicedDurationsMs.unseen;
+}
 
 /** Adapts a plan to slices. Its duration stays the same, apart from rounding. */
 export function slicedPlan(plan: BenchPlan): BenchPlan {

@@ -37,6 +37,8 @@ interface World {
   longDeviation?: number;
   /** Undefined if the stores' processes are unseen. */
   outside?: number;
+  /** Leaves out the checks for deferred work, which can only withhold a decision. */
+  isUnchecked?: boolean;
 }
 
 function simulate(world: World, comparisons: number): Record<Decision['state'], number> & { pairs: number } {
@@ -45,17 +47,18 @@ function simulate(world: World, comparisons: number): Record<Decision['state'], 
   const counts = { passed: 0, failed: 0, open: 0, biased: 0, suspect: 0, pairs: 0 };
   for (let comparison = 0; comparison < comparisons; comparison++) {
     const noise = noises[world.noise ?? 'normal'](random);
-    const samples = { regressions: [] as number[], byLength: [] as number[], outside: [] as number[] };
+    const samples = {
+      regressions: [] as number[],
+      byLength: world.isUnchecked ? undefined : ([] as number[]),
+      outside: world.outside === undefined ? undefined : ([] as number[]),
+    };
     let state: Decision['state'] = 'open';
     while ((state === 'open' || state === 'suspect') && samples.regressions.length < pairsMax) {
       const regression = short + deviation * noise();
       samples.regressions.push(regression);
-      samples.byLength.push(long + longDeviation * normal(random) - regression);
-      samples.outside.push((world.outside ?? Number.NaN) + 0.002 * normal(random));
-      state = decideEffect(
-        { ...samples, ...(world.outside === undefined && { outside: undefined }) },
-        rulesOf(world.tolerance),
-      ).state;
+      samples.byLength?.push(long + longDeviation * normal(random) - regression);
+      samples.outside?.push(world.outside! + 0.002 * normal(random));
+      state = decideEffect(samples, rulesOf(world.tolerance)).state;
     }
     counts[state]++;
     counts.pairs += samples.regressions.length / comparisons;
@@ -66,7 +69,7 @@ function simulate(world: World, comparisons: number): Record<Decision['state'], 
 test.each(Object.keys(noises) as (keyof typeof noises)[])(
   'with %s noise, at most 5% of regressions just above the tolerance pass, and at most 5% just below it fail',
   (noise) => {
-    const world = { deviation: 0.01, tolerance: 0.02, noise };
+    const world = { deviation: 0.01, tolerance: 0.02, noise, isUnchecked: true };
     expect(simulate({ ...world, short: 0.0201 }, 1000).passed, `seed ${seed}`).toBeLessThanOrEqual(50);
     expect(simulate({ ...world, short: 0.0199 }, 1000).failed, `seed ${seed}`).toBeLessThanOrEqual(50);
   },
