@@ -189,6 +189,18 @@ export function storesTable({ stores }: MeasuredSweep): string[][] {
   ];
 }
 
+/** Says which numbers come from slices. */
+export function slicesText({ runs, points, wholeRuns }: MeasuredSweep): string[] {
+  const sliced = new Set(runs.filter(({ slices }) => slices !== undefined).map(({ point }) => point));
+  if (sliced.size === 0)
+    return wholeRuns?.[0] === undefined ? [] : [`Measured in whole runs, because ${wholeRuns[0].reason}.`];
+  const where =
+    sliced.size === points.length ? '' : ` at ${sliced.size} of ${counted(points.length, 'point')}`;
+  return [
+    `Throughput, latency and CPU time come from paired slices${where}: the stores took turns many times a second. The rankings compare each repeat's stores directly, so they are more precise than the intervals.`,
+  ];
+}
+
 /** Explains how the sweep was measured and analyzed, one paragraph per entry. */
 export function methodText(sweep: MeasuredSweep): string[] {
   const { stores, points, repeats, confidence } = sweep;
@@ -197,6 +209,7 @@ export function methodText(sweep: MeasuredSweep): string[] {
   const ranking = `A store is called better only if a t-test on the logarithms of its runs says so after a Bonferroni correction for all points, pairs of stores and metrics. If the stores are equal, at most about ${percent(1 - confidence)} of sweeps name a winner anywhere. "Within noise" does not mean equal: more repeats can show smaller differences.`;
   return [
     `${design}. Each repeat visits every point and store once, in alternating order, so that drift affects all stores alike.`,
+    ...slicesText(sweep),
     `Values are geometric means over the repeats (arithmetic for the miss ratio), with ${level} confidence intervals. Latencies are response times of all operations together. Bytes per key are the store's own count: memory for in-memory stores, and disk space for the others.`,
     ...(sweep.slo
       ? [`Each repeat is a search for the highest offered rate that meets ${listed(sweep.slo)}.`]

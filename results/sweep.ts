@@ -44,6 +44,15 @@ const runSchema = z.object({
   dataIn: z.string().optional(),
   /** For a capacity, the logarithm of the lowest failing rate divided by the highest passing one. */
   resolution: z.number().optional(),
+  /** Set if the run took turns with the other stores of its repeat. `values` are then those of its short slices. */
+  slices: z
+    .object({
+      /** The values in the second half of the run, which was not interrupted. */
+      long: z.partialRecord(metricSchema, z.number()),
+      /** The store's CPU time between its slices, divided by the time in them, if rkv saw its processes. */
+      outsideShare: z.number().optional(),
+    })
+    .optional(),
   /** The number of failed operations. */
   errors: index.nullable(),
   /** The run's thresholds, guarantees and other requested checks. */
@@ -145,6 +154,8 @@ export const sweepSchema = z.object({
   load: z.string(),
   /** Set by `--slo`. Each run is then a search, and its `ops_per_second` is the highest rate that met the SLO. */
   slo: z.array(z.string()).optional(),
+  /** Set unless slices were never tried. It lists the points that are measured in whole runs instead, and why. */
+  wholeRuns: z.array(z.object({ point: index, reason: z.string() })).optional(),
   /** The machine and the versions of rkv and Node.js, by name. */
   environment: z.record(z.string(), z.string()),
   /** The number of failed runs that `--resume` discarded and ran again. */

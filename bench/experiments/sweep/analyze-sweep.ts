@@ -1,5 +1,6 @@
 // Pure functions that derive everything a sweep reports from its runs: estimates, rankings, the summary text,
 // cautions and the conclusion.
+
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { type Check, combineOutcomes, conclude } from '../../../results/checks.js';
 import { counted, percent } from '../../../results/format.js';
@@ -13,6 +14,7 @@ import {
 } from '../../../results/sweep.js';
 import { cellName, listed, shownMetrics } from '../../../results/sweep-text.js';
 import { estimateCells, isUsable, rankStores } from './rank-stores.js';
+import { sliceCautions } from './slice-bias.js';
 import { sweepAnswer } from './sweep-answer.js';
 import { withFaults } from './sweep-faults.js';
 
@@ -125,6 +127,7 @@ function cautionsOf(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[]
     ...(runs.length < planned ? [`Incomplete: ${runs.length} of ${counted(planned, 'run')} are done.`] : []),
     ...verdicts,
     ...unequalMisses(sweep, cells),
+    ...sliceCautions(sweep),
     ...(retriedRuns > 0 ? [`--resume discarded and repeated ${counted(retriedRuns, 'failed run')}.`] : []),
   ];
 }

@@ -15,9 +15,11 @@ import { configOf } from '../../config/recorded-settings.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import type { SliceObstacle } from '../paired/slice-obstacle.js';
 import { searchDefaults } from '../search/run-search.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { loadFacts, sharedLoad, shownValues } from './describe-sweep.js';
+import { sweepObstacle } from './measure-in-slices.js';
 import {
   fillPlaceholders,
   type Parameter,
@@ -45,6 +47,8 @@ export interface SweepRequest {
   readonly repeats: string | undefined;
   /** If set, each store's capacity is searched for. */
   readonly slo?: readonly string[] | undefined;
+  /** By default, several stores are measured in slices wherever that works. */
+  readonly method?: 'slices' | 'runs' | undefined;
 }
 
 export interface SweepPlan
@@ -58,6 +62,9 @@ export interface SweepPlan
   readonly isCacheLoad: boolean;
   readonly needs: SeriesNeeds;
   readonly slo: SweepRequest['slo'];
+  readonly method: SweepRequest['method'];
+  /** The points that cannot be measured in slices. Undefined if the sweep does not use slices at all. */
+  readonly wholeRuns: MeasuredSweep['wholeRuns'];
   /**
    * Builds the plan for one run. Plans are rebuilt on demand instead of stored, so that memory does not grow
    * with the sweep. `rate` is the offered rate of a search's trial.
@@ -105,7 +112,7 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
   };
   const shown = parameters.map((one) => ({ name: one.name, values: shownValues(one, specs) }));
   const grid = { parameters: shown, points: pointsOf(shown) as string[][] };
-  const { drivers, loads, ...checked } = await checkCells(grid, labels, prepare);
+  const { drivers, loads, obstacles, ...checked } = await checkCells(grid, labels, prepare);
   for (const note of file.notes) checked.needs.notes.add(note);
   const label = drivers.length === 1 ? drivers[0]! : 'store';
   return {
@@ -114,6 +121,8 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
     load: sharedLoad(slo ? loads.map((load) => ({ ...load, mode: 'rates chosen by a search' })) : loads),
     plannedMs: checked.plannedMs.map((ms) => (slo ? ms * expectedTrials : ms)),
     slo,
+    method: request.method,
+    wholeRuns: wholeRunPoints(request, labels.length, obstacles),
     repeats,
     prepare,
     stores:
@@ -121,6 +130,25 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
         ? [{ label, spec: `--driver ${drivers.join(', ')}`, facts: {} }]
         : specs.map((spec, i) => ({ label: labels[i]!, spec: redactAll(spec), facts: {} })),
   };
+}
+
+function wholeRunPoints(
+  { method, slo }: SweepRequest,
+  stores: number,
+  obstacles: readonly (SliceObstacle | undefined)[],
+): MeasuredSweep['wholeRuns'] {
+  const never = stores < 2 ? 'there is only one store' : slo && 'a search needs whole runs';
+  const points = obstacles.flatMap((obstacle, point) =>
+    obstacle === undefined || (method === 'slices' && obstacle.canBeOverruled)
+      ? []
+      : [{ point, reason: obstacle.reason }],
+  );
+  const reason = never ?? points[0]?.reason;
+  if (method === 'slices' && reason !== undefined)
+    throw new ConfigurationError([
+      { path: '--method', message: `slices do not apply, because ${reason}; use --method runs` },
+    ]);
+  return method === 'runs' || never !== undefined ? undefined : points;
 }
 
 /** With too few workers, a search finds the capacity of its connections instead of the store's. */
@@ -222,13 +250,15 @@ async function checkCells(
     name: undefined as string | undefined,
   };
   const plannedMs = grid.points.map(() => 0);
+  const obstacles: (SliceObstacle | undefined)[] = [];
   for (const point of grid.points.keys()) {
-    let first: BenchPlan | undefined;
+    const runs: PreparedRun[] = [];
     for (let store = 0; store < Math.max(1, labels.length) && problems.size < problemsMax; store++) {
       try {
         const prepared = await prepare(point, store);
         const { plan } = prepared;
-        first ??= plan;
+        runs.push(prepared);
+        const first = runs[0]!.plan;
         const digests = first === plan ? await checkWorkload(plan) : {};
         checkCell(plan, first);
         hash.update(redactAll(JSON.stringify([plan.store, plan.endpoints])));
@@ -245,15 +275,10 @@ async function checkCells(
         Object.assign(summary, { base: plan.testDir, name: plan.name });
       } catch (error) {
         if (!(error instanceof ConfigurationError)) throw error;
-        const cell = cellName(grid, { store: labels[store] ?? 'the run', point });
-        for (const problem of error.problems)
-          if (!problems.has(problem.message))
-            problems.set(problem.message, {
-              ...problem,
-              message: problem.path === 'store' ? problem.message : `${problem.message} (${cell})`,
-            });
+        addProblems(problems, error, cellName(grid, { store: labels[store] ?? 'the run', point }));
       }
     }
+    obstacles.push(sweepObstacle(runs));
   }
   if (problems.size > 0) throw new ConfigurationError([...problems.values()]);
   const planHash = hash.digest('hex').slice(0, 16);
@@ -262,9 +287,22 @@ async function checkCells(
     plannedMs,
     planHash,
     loads,
+    obstacles,
     needs,
     drivers: [...drivers],
   };
+}
+
+/** Adds the problems of one cell, unless another cell had them too. */
+function addProblems(
+  known: Map<string, ConfigurationProblem>,
+  error: ConfigurationError,
+  cell: string,
+): void {
+  for (const problem of error.problems) {
+    const message = problem.path === 'store' ? problem.message : `${problem.message} (${cell})`;
+    if (!known.has(problem.message)) known.set(problem.message, { ...problem, message });
+  }
 }
 
 /** A driver can bring its own default load, but stores that get different loads cannot be compared. */

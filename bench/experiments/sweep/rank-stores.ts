@@ -6,7 +6,9 @@
 // which would produce false winners. The test therefore uses the largest of three pooled variances: that of
 // the two stores being compared, of all stores at the point, and of the whole sweep. Because this choice is
 // conservative, the test may add a few degrees of freedom from the other points. analyze-sweep.test.ts checks
-// the false positive rate by simulation.
+// the false positive rate by simulation. Stores that were measured in slices shared the machine's noise in each
+// repeat, so that part is removed first, as in a randomized block design.
+
 import type { Flaw } from '../../../results/flaws.js';
 import { sweepMetrics } from '../../../results/metrics.js';
 import {
@@ -23,6 +25,7 @@ import {
 import { couldProduce } from '../../judge/evidence.js';
 import { flaw, slowedDown } from '../../judge/flaw.js';
 import { mean, meanInterval, studentQuantile, wholeRunMetric } from '../../statistics/index.js';
+import { outsideOf } from './slice-bias.js';
 
 /** Relative differences below this value are never reported, even if every repeat shows them. */
 const differenceMin = 0.01;
@@ -98,7 +101,13 @@ interface Sample {
   readonly store: string;
   readonly count: number;
   readonly mean: number;
-  readonly variance: number;
+  /** The difference of each repeat from the mean. */
+  readonly residuals: readonly number[];
+  readonly degrees: number;
+  /** The variance of the measurement's resolution, which the repeats may not show. */
+  readonly roundingVariance: number;
+  /** Set if the runs were measured in slices: the most that work between them could have flattered the store. */
+  readonly sliceBias: number | undefined;
   /** True if the true value may be worse, so that the store can lose but neither win nor tie. */
   readonly isFlattered: boolean;
   /** Only samples of the same kind are ranked together. */
@@ -116,12 +125,12 @@ function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
   });
   if (logs.length < Math.max(2, runs.length)) return [];
   const center = mean(logs);
-  const variance = logs.reduce((sum, one) => sum + (one - center) ** 2, 0) / (logs.length - 1);
   const { unit, statistic } = sweepMetrics[metric];
   const rounding = unit === 'ms' ? (latencyStepMs / 2 / Math.exp(center)) ** 2 : 0;
   // A search can end on the same rate in every repeat, so its error does not shrink with their number.
   const searchStep = (Math.max(...runs.map(({ resolution = 0 }) => resolution)) ** 2 / 12) * logs.length;
   const { point, store, dataIn } = runs[0];
+  const isSpeed = unit === 'ms' || unit === 'ops/s';
   const claim = { metric: wholeRunMetric(statistic), is: 'bad' } as const;
   return [
     {
@@ -129,7 +138,10 @@ function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
       store,
       count: logs.length,
       mean: center,
-      variance: variance + rounding + searchStep,
+      residuals: logs.map((one) => one - center),
+      degrees: logs.length - 1,
+      roundingVariance: rounding + searchStep,
+      sliceBias: runs[0].slices && (isSpeed ? mean(runs.map(outsideOf)) || 0 : 0),
       isFlattered: runs.some(({ unreliable }) => unreliable.includes(metric)),
       kind: metric === 'store_bytes_per_key' ? dataIn : undefined,
       isExcused: (rival) =>
@@ -152,16 +164,20 @@ export function rankStores(sweep: MeasuredSweep, metrics: readonly SweepMetric[]
     const share = metrics.length === 1 ? 1 : position === 0 ? 0.5 : 0.5 / (metrics.length - 1);
     const samples = cells.flatMap((runs) => sampleOf(runs, metric));
     const alpha = ((1 - sweep.confidence) * share) / pairs;
-    const overall = pooledNoise(samples);
     const byPoint = new Map<number, Sample[]>();
     for (const sample of samples) byPoint.set(sample.point, [...(byPoint.get(sample.point) ?? []), sample]);
+    const all = [...byPoint.values()].flatMap(withoutSharedNoise);
+    const [ofSlices, ofRuns] = [true, false].map((wanted) =>
+      pooledNoise(all.filter((sample) => isSliced(sample) === wanted)),
+    ) as [Noise, Noise];
     const sign = sweepMetrics[metric].better === 'higher' ? -1 : 1;
     return [...byPoint].flatMap(([point, rivals]) => {
       const sorted = largestKind(rivals).sort((a, b) => sign * (a.mean - b.mean));
       const start = sorted.findIndex(({ isFlattered }) => !isFlattered);
       if (start < 0) return [];
       const best = sorted[start]!;
-      const local = pooledNoise(rivals);
+      const local = pooledNoise(withoutSharedNoise(rivals));
+      const overall = isSliced(best) ? ofSlices : ofRuns;
       const test = {
         alpha,
         variance: Math.max(local.variance, overall.variance),
@@ -186,17 +202,41 @@ interface Noise {
   readonly degrees: number;
 }
 
+function isSliced({ sliceBias }: Sample): boolean {
+  return sliceBias !== undefined;
+}
+
+/** Subtracts what the stores of each repeat have in common, if they were measured in slices. */
+function withoutSharedNoise(rivals: readonly Sample[]): readonly Sample[] {
+  if (!rivals.every(isSliced)) return rivals;
+  const shared = rivals[0]!.residuals.map((_, repeat) =>
+    mean(rivals.map(({ residuals }) => residuals[repeat]!)),
+  );
+  return rivals.map((sample) => ({
+    ...sample,
+    residuals: sample.residuals.map((residual, repeat) => residual - shared[repeat]!),
+    degrees: (sample.degrees * (rivals.length - 1)) / rivals.length,
+  }));
+}
+
 function pooledNoise(samples: readonly Sample[]): Noise {
-  const degrees = samples.reduce((sum, { count }) => sum + count - 1, 0);
-  const squares = samples.reduce((sum, { count, variance }) => sum + (count - 1) * variance, 0);
-  return { variance: squares / degrees, degrees };
+  let [degrees, squares] = [0, 0];
+  for (const sample of samples) {
+    degrees += sample.degrees;
+    squares += sample.residuals.reduce(
+      (sum, one) => sum + one ** 2,
+      sample.degrees * sample.roundingVariance,
+    );
+  }
+  return { variance: squares / degrees, degrees: Math.round(degrees) };
 }
 
 function gapOf(best: Sample, other: Sample, test: Noise & { alpha: number }): Gap {
-  const variance = Math.max(pooledNoise([best, other]).variance, test.variance);
+  const variance = Math.max(pooledNoise(withoutSharedNoise([best, other])).variance, test.variance);
+  const bias = Math.abs((best.sliceBias ?? 0) - (other.sliceBias ?? 0));
   const error = Math.sqrt(variance * (1 / best.count + 1 / other.count));
   // The margin is capped so that the bounds stay finite, because JSON cannot represent infinity.
-  const margin = Math.min(100, studentQuantile(1 - test.alpha / 2, test.degrees) * error);
+  const margin = Math.min(100, studentQuantile(1 - test.alpha / 2, test.degrees) * error + bias);
   const difference = best.mean - other.mean;
   const isSignificant = Math.abs(difference) > Math.max(margin, Math.log1p(differenceMin));
   // A generator-bound store may be better than it looks. It can still win, but it cannot lose or tie.

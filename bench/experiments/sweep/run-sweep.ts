@@ -16,7 +16,7 @@ import {
   sweepFileName,
   sweepSchema,
 } from '../../../results/sweep.js';
-import { cellName } from '../../../results/sweep-text.js';
+import { cellName, pointName } from '../../../results/sweep-text.js';
 import { fileLabel } from '../../../results/tables.js';
 import { formatDurationMs } from '../../../results/text/formats.js';
 import { ResultsFolderError } from '../../report/files/index.js';
@@ -27,9 +27,11 @@ import { SubjectChangedError } from '../series/subject-record.js';
 import { analyzeSweep } from './analyze-sweep.js';
 import { environmentOf, storeFacts } from './describe-sweep.js';
 import { measureCapacity } from './measure-capacity.js';
+import { measureInSlices } from './measure-in-slices.js';
 import { type MeasuredTurn, measureRun, type Turn, type TurnContext } from './measured-turn.js';
 import type { SweepPlan } from './plan-sweep.js';
 import { failedRow } from './run-row.js';
+import { sliceBias } from './slice-bias.js';
 import { sweepCsv } from './sweep-csv.js';
 
 const confidence = 0.95;
@@ -45,7 +47,7 @@ const expectedOverheadMs = 1500;
 const factValuesMax = 8;
 
 export function newSweep(plan: SweepPlan, command: string): MeasuredSweep {
-  const { name, planHash, stores, parameters, points, repeats, load, slo } = plan;
+  const { name, planHash, stores, parameters, points, repeats, load, slo, wholeRuns } = plan;
   return {
     schemaVersion: 1,
     // The id is the name of the folder, which is created later.
@@ -61,6 +63,7 @@ export function newSweep(plan: SweepPlan, command: string): MeasuredSweep {
     confidence,
     load,
     ...(slo && { slo: [...slo] }),
+    ...(wholeRuns && { wholeRuns }),
     mainMetric: mainMetricOf(plan, []),
     environment: {},
     retriedRuns: 0,
@@ -75,6 +78,8 @@ export async function resumedSweep(plan: SweepPlan, folder: string, command: str
     throw resumeRefused(
       `"${folder}" has other stores, settings or repeats; add --resume to the command that started it: ${earlier.command}`,
     );
+  if (plan.method !== undefined && (plan.method === 'slices') !== (earlier.wholeRuns !== undefined))
+    throw resumeRefused(`"${folder}" was measured by the other method; remove --method`);
   const runs = earlier.runs.filter(({ verdict }) => verdict !== 'FAILED');
   const retriedRuns = earlier.retriedRuns + earlier.runs.length - runs.length;
   return { ...earlier, command, repeats: plan.repeats, runs, retriedRuns };
@@ -141,46 +146,82 @@ interface SweepOptions {
  */
 export async function runSweep(series: Series, options: SweepOptions): Promise<Sweep> {
   const { plan, start, strict } = options;
-  const { folder, signal, note } = series;
-  const remaining = remainingTurns(start);
-  const total = String(plannedRuns(start));
-  let sweep = await save(
-    series,
-    analyzeSweep({ ...start, id: start.id || basename(resolve(folder)) }, { strict }),
-  );
+  const update = (sweep: MeasuredSweep): Promise<Sweep> =>
+    save(series, analyzeSweep({ ...sweep, mainMetric: mainMetricOf(plan, sweep.runs) }, { strict }));
+  let sweep = await update({ ...start, id: start.id || basename(resolve(series.folder)) });
   const startMs = performance.now();
-  let plannedMs = 0;
-  for (const [position, { storeIndex, ...turn }] of remaining.entries()) {
-    const measured = await measureTurn({
-      series,
-      plan,
-      sweep,
-      turn: { ...turn, storeIndex },
-      // The runs are nested too deeply for `bench runs` and `bench history` to find them. That is intended,
-      // because the runs have different loads.
-      folder: join(folder, 'runs', `point-${turn.point + 1}`, storeFolder(sweep.stores, storeIndex)),
-      charts: options.runCharts,
-    });
+  const done = { runs: 0, plannedMs: 0 };
+  for (let turns = nextTurns(sweep); turns.length > 0 && !series.signal.aborted; turns = nextTurns(sweep)) {
+    const { point } = turns[0]!;
+    const measured = await measureTurns(turns.map((turn) => contextOf(turn, { ...options, series, sweep })));
     if (measured === undefined) break;
-    const { row, results } = measured;
-    const verdict = row.verdict === 'VALID' ? '' : `, ${row.verdict}`;
-    const progress = results === undefined ? `FAILED: ${measured.progress}` : measured.progress + verdict;
-    if (results !== undefined && row.verdict !== 'FAILED') sweep = withFacts(sweep, storeIndex, results);
-    const runs = [...sweep.runs, { ...turn, ...row }];
-    sweep = await save(
-      series,
-      analyzeSweep({ ...sweep, runs, mainMetric: mainMetricOf(plan, runs) }, { strict }),
-    );
-    plannedMs += plan.plannedMs[turn.point]!;
-    const overheadMs = (performance.now() - startMs - plannedMs) / (position + 1);
-    const rest = remaining.slice(position + 1);
-    const eta = rest.length === 0 ? '' : `, ETA ${timeText(plan, rest, overheadMs)}`;
-    note(
-      `[${String(runs.length).padStart(total.length)}/${total}${eta}] ${cellName(sweep, turn)}: ${progress}`,
-    );
-    if (signal.aborted) break;
+    const rows = typeof measured === 'string' ? [] : measured;
+    const next = rows.reduce((grown: MeasuredSweep, one, at) => withTurn(grown, turns[at]!, one), sweep);
+    const bias = (): string | undefined =>
+      turns.length > 1 ? sliceBias(next, point, { mayBeUnseen: plan.method === 'slices' }) : undefined;
+    const unsuitable = typeof measured === 'string' ? measured : bias();
+    sweep = await update(unsuitable === undefined ? next : withoutSlices(next, point, unsuitable));
+    done.runs += turns.length;
+    done.plannedMs += turns.length * plan.plannedMs[point]!;
+    if (unsuitable !== undefined) {
+      const where = sweep.parameters.length === 0 ? '' : ` at ${pointName(sweep, point)}`;
+      series.note(`Using whole runs${where}, because ${unsuitable}.`);
+      continue;
+    }
+    const overheadMs = (performance.now() - startMs - done.plannedMs) / done.runs;
+    progressLines({ plan, sweep, overheadMs }, turns, rows).forEach(series.note);
   }
   return sweep;
+}
+
+/** Returns the next turn, together with those of the other stores if they are measured in slices. */
+function nextTurns(sweep: MeasuredSweep): Turn[] {
+  const remaining = remainingTurns(sweep);
+  const [next] = remaining;
+  if (next === undefined) return [];
+  if (sweep.wholeRuns?.some(({ point }) => point === next.point) ?? true) return [next];
+  return remaining
+    .filter(({ point, repeat }) => point === next.point && repeat === next.repeat)
+    .sort((a, b) => a.storeIndex - b.storeIndex);
+}
+
+function contextOf(
+  turn: Turn,
+  { series, plan, sweep, runCharts }: SweepOptions & Pick<TurnContext, 'series' | 'sweep'>,
+): TurnContext {
+  // The runs are nested too deeply for `bench runs` and `bench history` to find them. That is intended,
+  // because the runs have different loads.
+  const store = storeFolder(sweep.stores, turn.storeIndex);
+  const folder = join(series.folder, 'runs', `point-${turn.point + 1}`, store);
+  return { series, plan, sweep, turn, folder, charts: runCharts };
+}
+
+function withTurn(sweep: MeasuredSweep, { storeIndex, ...turn }: Turn, { row, results }: MeasuredTurn) {
+  const isDescribed = results !== undefined && row.verdict !== 'FAILED';
+  const described = isDescribed ? withFacts(sweep, storeIndex, results) : sweep;
+  return { ...described, runs: [...sweep.runs, { ...turn, ...row }] };
+}
+
+/** Discards the slices of a point, so that all of its repeats are measured again in whole runs. */
+function withoutSlices(sweep: MeasuredSweep, point: number, reason: string): MeasuredSweep {
+  const runs = sweep.runs.filter((run) => run.point !== point);
+  return { ...sweep, runs, wholeRuns: [...(sweep.wholeRuns ?? []), { point, reason }] };
+}
+
+function progressLines(
+  { plan, sweep, overheadMs }: { plan: SweepPlan; sweep: MeasuredSweep; overheadMs: number },
+  turns: readonly Turn[],
+  measured: readonly MeasuredTurn[],
+): string[] {
+  const total = String(plannedRuns(sweep));
+  const rest = remainingTurns(sweep);
+  const eta = rest.length === 0 ? '' : `, ETA ${timeText(plan, rest, overheadMs)}`;
+  return measured.map(({ row, results, progress }, at) => {
+    const count = String(sweep.runs.length - measured.length + at + 1).padStart(total.length);
+    const verdict = row.verdict === 'VALID' ? '' : `, ${row.verdict}`;
+    const text = results === undefined ? `FAILED: ${progress}` : progress + verdict;
+    return `[${count}/${total}${eta}] ${cellName(sweep, turns[at]!)}: ${text}`;
+  });
 }
 
 /**
@@ -194,7 +235,7 @@ function storeFolder(stores: readonly SweepStore[], index: number): string {
 }
 
 /** Adds newly seen values to the store's description, so that a varied setting shows its values. */
-function withFacts(sweep: Sweep, storeIndex: number, results: Results): Sweep {
+function withFacts(sweep: MeasuredSweep, storeIndex: number, results: Results): MeasuredSweep {
   const store = sweep.stores[storeIndex]!;
   const facts = { ...store.facts };
   for (const [name, value] of Object.entries(storeFacts(results))) {
@@ -209,14 +250,19 @@ function withFacts(sweep: Sweep, storeIndex: number, results: Results): Sweep {
   };
 }
 
-/** Resolves with undefined after an interruption. */
-async function measureTurn(context: TurnContext): Promise<MeasuredTurn | undefined> {
+/** Resolves with a result for each turn, with the reason against slices, or with undefined after an interruption. */
+async function measureTurns(turns: readonly TurnContext[]): Promise<MeasuredTurn[] | string | undefined> {
+  const context = turns[0]!;
   try {
-    return await (context.plan.slo === undefined ? measureRun : measureCapacity)(context);
+    if (turns.length > 1) return await measureInSlices(turns);
+    const measured = await (context.plan.slo === undefined ? measureRun : measureCapacity)(context);
+    return measured && [measured];
   } catch (error) {
     if (!isFailureOfRun(error)) throw error;
     if (context.series.signal.aborted) return undefined;
-    return { row: failedRow(error.message), progress: redactAll(error.message) };
+    // Whole runs show which store failed, and still measure the others.
+    if (turns.length > 1) return 'a run failed';
+    return [{ row: failedRow(error.message), progress: redactAll(error.message) }];
   }
 }
 

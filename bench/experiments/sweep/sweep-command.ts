@@ -20,6 +20,7 @@ interface SweepArguments extends RunArguments {
   repeats?: string | undefined;
   resume?: string | undefined;
   slo?: string[] | undefined;
+  method?: 'slices' | 'runs' | undefined;
   dryRun: boolean;
   markdown: boolean;
   runCharts: boolean;
@@ -38,7 +39,7 @@ function options(yargs: Argv): Argv {
   const text = { type: 'string', requiresArg: true } as const;
   const off = { type: 'boolean', default: false } as const;
   const own = yargs.group(
-    ['vary', 'slo', 'repeats', 'dry-run', 'resume', 'markdown', 'run-charts'],
+    ['vary', 'slo', 'repeats', 'method', 'dry-run', 'resume', 'markdown', 'run-charts'],
     'Sweep:',
   );
   return declareFlags(own, {
@@ -66,6 +67,11 @@ function options(yargs: Argv): Argv {
         "Report each store's capacity: the highest rate that meets this SLO, such as 'p99 < 2ms'; may be repeated",
     })
     .option('repeats', { ...text, describe: `Runs of each store at each point (default ${defaultRepeats})` })
+    .option('method', {
+      ...text,
+      choices: ['slices', 'runs'],
+      describe: 'Measure the stores of a point in paired slices, or in whole runs (default: slices where they apply)',
+    })
     .option('dry-run', { ...off, describe: 'Check every point and print the plan, without running anything' })
     .option('resume', {
       ...text,
@@ -90,7 +96,9 @@ function options(yargs: Argv): Argv {
 async function sweep(given: SweepArguments): Promise<number> {
   checkArguments(given);
   const { config, vary = [], repeats, slo, resume, strict, runCharts } = given;
-  const plan = await planSweep({ config, flags: given, vary, repeats, slo });
+  // The live page shows one run at a time.
+  const method = given.method ?? (given.ui === undefined ? undefined : 'runs');
+  const plan = await planSweep({ config, flags: given, vary, repeats, slo, method });
   const command = commandLine(process.argv.slice(2), plan.parameters);
   const start = resume === undefined ? newSweep(plan, command) : await resumedSweep(plan, resume, command);
   const { needs, base, name } = plan;
@@ -109,8 +117,10 @@ async function sweep(given: SweepArguments): Promise<number> {
 
 function checkArguments(given: SweepArguments): void {
   const reader = new ArgumentReader();
+  if (given.ui !== undefined && given.method === 'slices')
+    reader.reject('--ui', 'shows one run at a time; use --method runs');
   if (given.json && given.markdown) reader.reject('--markdown', 'cannot be combined with --json; choose one');
-  for (const flag of ['repeats', 'resume'] as const)
+  for (const flag of ['repeats', 'resume', 'method'] as const)
     if (Array.isArray(given[flag])) reader.reject(`--${flag}`, 'is given more than once; give it once');
   reader.done();
 }

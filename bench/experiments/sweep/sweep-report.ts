@@ -4,6 +4,7 @@ import type { Sweep } from '../../../results/sweep.js';
 import {
   faultTableLegend,
   methodText,
+  slicesText,
   storesTable,
   sweepFaultTable,
   sweepTable,
@@ -24,7 +25,7 @@ export function sweepText(sweep: Sweep): string {
   const { cells, parameters, differences, answer, cautions, conclusion } = sweep;
   const rows = sweepTable(sweep).map((row) => row.map((cell) => plainText(cell, 40)));
   const left = [...parameters.keys(), parameters.length, rows[0]!.length - 1];
-  const table = [...textTable(rows, left), tableLegend(sweep)];
+  const table = [...textTable(rows, left), tableLegend(sweep), ...slicesText(sweep)];
   const faults = sweepFaultTable(sweep)?.map((row) => row.map((cell) => plainText(cell, 80)));
   const requested = notableChecks(conclusion).filter(({ required }) => required);
   const plain = (lines: readonly string[]): string[] => lines.map((line) => plainText(line));

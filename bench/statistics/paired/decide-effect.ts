@@ -58,11 +58,7 @@ export function decideEffect(samples: PairedSamples, rules: DecisionRules): Deci
   const interval = sequenceInterval(summary, rules.confidence);
   const found = { summary, interval };
   if (summary.count < pairsMin) return { ...found, state: 'open' };
-  const material = Math.max(
-    biasMin,
-    biasShare.ofTolerance * rules.passesUpTo,
-    biasShare.ofEffect * Math.abs(summary.mean),
-  );
+  const material = materialBias(rules.passesUpTo, summary.mean);
   const biases = (['outside', 'byLength'] as const).flatMap((bias) => {
     const values = samples[bias];
     return values === undefined ? [] : [{ bias, values, own: summarize(values) }];
@@ -86,6 +82,11 @@ export function decideEffect(samples: PairedSamples, rules: DecisionRules): Deci
     if (couldExplain) return { ...found, state: 'suspect', bias, size: own.mean };
   }
   return { ...found, state };
+}
+
+/** Returns the size from which a bias could change a decision. */
+export function materialBias(tolerance: number, effect: number): number {
+  return Math.max(biasMin, biasShare.ofTolerance * tolerance, biasShare.ofEffect * Math.abs(effect));
 }
 
 function stateOf({ low, high }: Interval, rules: DecisionRules): 'passed' | 'failed' | 'open' {

@@ -1,0 +1,66 @@
+// Measures one repeat of all stores at one point together, in paired slices, so that the machine's noise affects
+// all of them alike.
+import { relative } from 'node:path';
+import type { SweepRun } from '../../../results/sweep.js';
+import { SharedThreads } from '../../load/paired/sliced-load.js';
+import { drawCharts } from '../../run/draw-charts.js';
+import type { PreparedRun } from '../../run/prepare-run.js';
+import { measurePair } from '../paired/measure-pair.js';
+import { type SliceObstacle, sliceObstacle } from '../paired/slice-obstacle.js';
+import type { SlicedRun } from '../paired/sliced-side.js';
+import { progressText } from '../series/progress-text.js';
+import type { MeasuredTurn, TurnContext } from './measured-turn.js';
+import { measuredRow } from './run-row.js';
+
+/** A sweep reports each store's own numbers, and not only their ratios, so more stands against slices than in a comparison. */
+export function sweepObstacle(runs: readonly PreparedRun[]): SliceObstacle | undefined {
+  const doubt = (reason: string): SliceObstacle => ({ reason, canBeOverruled: true });
+  const obstacle = sliceObstacle(runs);
+  if (obstacle !== undefined) return obstacle;
+  if (runs.some(({ plan }) => plan.thresholds.length > 0))
+    return doubt('thresholds need an uninterrupted load');
+  if (runs.some(({ plan }) => plan.ttlMs !== undefined))
+    return doubt('keys would also expire between their slices');
+  return undefined;
+}
+
+/**
+ * `turns` has one entry for each store. Resolves with their results, with the reason against slices, or with
+ * undefined after an interruption.
+ */
+export async function measureInSlices(
+  turns: readonly TurnContext[],
+): Promise<MeasuredTurn[] | string | undefined> {
+  const { series, plan, turn, charts } = turns[0]!;
+  const sides = [];
+  for (const { turn, folder } of turns) {
+    const prepared = await plan.prepare(turn.point, turn.storeIndex);
+    sides.push({ ...prepared, label: turn.store, plan: { ...prepared.plan, testDir: folder } });
+  }
+  const shared = new SharedThreads();
+  const index = turn.point + turn.repeat - 1;
+  const pair = await measurePair({ series, sides, shared, index, hasLongSlice: true }).finally(() =>
+    shared.close(),
+  );
+  if (pair.kind !== 'measured') return pair.kind === 'unsuitable' ? pair.reason : undefined;
+  if (charts) for (const { folder } of pair.runs) await drawCharts(folder, () => {});
+  return pair.runs.map((run) => ({
+    row: slicedRow(run, relative(series.folder, run.folder)),
+    results: run.results,
+    progress: progressText(run.short),
+  }));
+}
+
+/** Speed and CPU time come from the short slices. The verdict and all other values are those of the whole run. */
+function slicedRow({ results, short, long, outsideShare }: SlicedRun, folder: string): MeasuredTurn['row'] {
+  const whole = measuredRow(results, folder);
+  const inShort = measuredRow(short, folder);
+  const { ops_per_second, p50_ms } = (long && measuredRow(long, folder).values) ?? {};
+  const slices: SweepRun['slices'] = {
+    long: { ...(ops_per_second && { ops_per_second }), ...(p50_ms && { p50_ms }) },
+    ...(outsideShare !== undefined && { outsideShare }),
+  };
+  // The short slices have fewer samples than the whole run.
+  const unreliable = [...new Set([...whole.unreliable, ...inShort.unreliable])];
+  return { ...whole, values: { ...whole.values, ...inShort.values }, unreliable, slices };
+}

@@ -1,0 +1,110 @@
+// Pure functions that check a sweep's slices. A store that defers work does it during the other stores' slices,
+// and then looks faster than it is. That shows as CPU time outside its slices, or as a different result in the
+// second half of each run, where every store runs without interruption.
+import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+import { percent } from '../../../results/format.js';
+import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
+import { listed, pointName } from '../../../results/sweep-text.js';
+import { mean, meanInterval } from '../../statistics/index.js';
+import { materialBias } from '../../statistics/paired/decide-effect.js';
+
+/** A sweep has no tolerance. With this one, a bias of 2% is material. */
+const tolerance = 0.04;
+/** Outside CPU time is so steady that one repeat suffices to show this share of a core. */
+const evidentShare = 0.1;
+/** A sweep makes many of these tests, and each false alarm repeats a point in whole runs. */
+const confidence = { outside: 0.8, byLength: 0.98 };
+/** The short slices may differ from an uninterrupted load by this much without a caution. */
+const disagreementMax = 0.05;
+
+type Sliced = Pick<MeasuredSweep, 'runs' | 'stores' | 'mainMetric'>;
+
+/** Says why the slices at a point cannot be trusted, as in "rkv uses whole runs, because ...". */
+export function sliceBias(sweep: Sliced, point: number, { mayBeUnseen = false } = {}): string | undefined {
+  const cells = sweep.stores.map(({ label }) =>
+    sweep.runs.filter((run) => run.point === point && run.store === label),
+  );
+  const runs = cells.flat();
+  const failed = runs.find(({ verdict }) => verdict === 'FAILED');
+  if (failed !== undefined) return `a run of ${failed.store} failed`;
+  const unseen = runs.find(({ slices }) => slices?.outsideShare === undefined);
+  if (unseen !== undefined && !mayBeUnseen)
+    return `rkv cannot see whether ${unseen.store} works between its slices`;
+  const busy = cells.find((own) => mean(own.map(outsideOf)) > evidentShare);
+  // This would also inflate the numbers of stores that all defer alike.
+  if (busy !== undefined)
+    return `${busy[0]!.store} works between its slices (${percent(Math.expm1(mean(busy.map(outsideOf))))} of a core)`;
+  for (const [position, own] of cells.entries())
+    for (const other of cells.slice(0, position)) {
+      const bias = biasBetween(own, other, speedMetric(sweep));
+      if (bias !== undefined) return bias;
+    }
+  return undefined;
+}
+
+function speedMetric({ mainMetric }: Sliced): 'p50_ms' | 'ops_per_second' {
+  return mainMetric === 'p99_ms' ? 'p50_ms' : 'ops_per_second';
+}
+
+function biasBetween(
+  own: readonly SweepRun[],
+  other: readonly SweepRun[],
+  metric: ReturnType<typeof speedMetric>,
+): string | undefined {
+  const differences = (read: (run: SweepRun) => number): number[] =>
+    own.map((run, repeat) => read(run) - read(other[repeat]!)).filter(Number.isFinite);
+  const effect = mean(differences(({ values }) => Math.log(values[metric] ?? Number.NaN)));
+  const material = materialBias(tolerance, effect);
+  const isBias = (values: readonly number[], level: number): boolean => {
+    const { low, high } = meanInterval(values, level);
+    return values.length > 1 && (low > 0 || high < 0) && Math.abs(mean(values)) > material;
+  };
+  const outside = differences(outsideOf);
+  if (isBias(outside, confidence.outside)) {
+    const [more, less] = mean(outside) > 0 ? [own, other] : [other, own];
+    const size = percent(Math.expm1(Math.abs(mean(outside))));
+    return `${more[0]!.store} does more work between its slices than ${less[0]!.store} (${size} of a core)`;
+  }
+  return isBias(
+    differences((run) => longOverShort(run, metric)),
+    confidence.byLength,
+  )
+    ? `the difference between ${other[0]!.store} and ${own[0]!.store} depends on the slice length`
+    : undefined;
+}
+
+/** Returns the logarithm of the factor by which work outside its slices could flatter a run, or NaN if unknown. */
+export function outsideOf({ slices }: SweepRun): number {
+  return Math.log1p(slices?.outsideShare ?? Number.NaN);
+}
+
+function longOverShort({ slices, values }: SweepRun, metric: ReturnType<typeof speedMetric>): number {
+  return Math.log((slices?.long[metric] ?? Number.NaN) / (values[metric] ?? Number.NaN));
+}
+
+/** Says which points were measured in whole runs instead, and which stores do better or worse without slices. */
+export function sliceCautions(sweep: MeasuredSweep): string[] {
+  const { stores, runs, wholeRuns = [] } = sweep;
+  const metric = speedMetric(sweep);
+  const disagreements = stores.flatMap(({ label }) => {
+    const own = runs.filter(({ store }) => store === label).map((run) => longOverShort(run, metric));
+    const known = own.filter(Number.isFinite);
+    const { low, high } = meanInterval(known, sweep.confidence);
+    if (known.length < 3 || !(low > 0 || high < 0) || Math.abs(mean(known)) <= disagreementMax) return [];
+    const range = formatChangeInterval({ low: Math.expm1(low), high: Math.expm1(high) });
+    return [`${label} ${formatChange(Math.expm1(mean(known)))} (${range})`];
+  });
+  const name = metric === 'p50_ms' ? 'median latency' : 'throughput';
+  const [first] = wholeRuns;
+  // If no point is in slices, the method says so.
+  const isMixed = first !== undefined && wholeRuns.length < sweep.points.length;
+  const others = wholeRuns.length > 1 ? ` and ${wholeRuns.length - 1} more` : '';
+  return [
+    ...(disagreements.length > 0
+      ? [`Under an uninterrupted load, the ${name} differs from that in slices: ${listed(disagreements)}.`]
+      : []),
+    ...(isMixed
+      ? [`Whole runs replace slices at ${pointName(sweep, first.point)}${others}, because ${first.reason}.`]
+      : []),
+  ];
+}
