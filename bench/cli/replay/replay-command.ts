@@ -15,10 +15,10 @@ import { resolveSpans } from '../../config/plan-schedule.js';
 import { workloadHash } from '../../config/workload-hash.js';
 import { traceFileName } from '../../report/files/index.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import { prepareTrace, traceOptions } from '../../run/trace/prepare-trace.js';
 import { withLead } from '../../workload/schedule/index.js';
 import { dryRunOption } from '../dry-run.js';
 import { runPrepared } from '../run-command.js';
-import { prepareTrace } from './prepare-trace.js';
 import { replayedSettings, replayNotes } from './replayed-settings.js';
 
 interface ReplayArguments extends RunArguments {
@@ -54,7 +54,6 @@ export const replayCommand: CommandModule<object, ReplayArguments> = {
   command: 'replay [folder]',
   describe: 'Repeat the operations of an earlier run, or of a trace',
   builder: (yargs) => {
-    const text = { type: 'string', requiresArg: true } as const;
     return declareFlags(
       yargs
         .positional('folder', { type: 'string', describe: 'Folder of the run, for example results/current' })
@@ -64,18 +63,7 @@ export const replayCommand: CommandModule<object, ReplayArguments> = {
           describe:
             'Use the recording of a run with --record; --no-recorded regenerates its operations from the seed',
         })
-        .option('trace', {
-          ...text,
-          describe: 'Trace file to replay: a recording, Redis MONITOR output, CSV, or a Twitter cache trace',
-        })
-        .option('format', {
-          ...text,
-          describe: 'Format of the trace: recorded, monitor, csv or twitter (default: detected)',
-        })
-        .option('speed', {
-          ...text,
-          describe: 'Speed of a recording or trace: 2 takes half the time (default 1)',
-        })
+        .options(traceOptions)
         .option('dry-run', dryRunOption)
         .group(['recorded', 'trace', 'format', 'speed'], 'Replay:')
         .conflicts('folder', [...loadFlags]),

@@ -8,8 +8,8 @@ import type { CommandModule } from 'yargs';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { resolveCurrent } from '../../../results/current-run.js';
 import { traceFileName } from '../../report/files/index.js';
+import { readTrace } from '../../run/trace/read-trace.js';
 import { type Trace, traceCsvHeader, traceCsvLines } from '../../workload/trace/index.js';
-import { readTrace } from './read-trace.js';
 
 interface TraceArguments {
   path: string;

@@ -45,6 +45,10 @@ export function commandLine(words: readonly string[], shown: MeasuredSweep['para
 }
 
 export function loadFacts(plan: BenchPlan): Record<string, string> {
+  if (plan.trace !== undefined) {
+    const { file, speed } = plan.trace;
+    return { trace: `trace ${file}`, speed: `speed ${speed}`, workers: describeWorkers(plan) };
+  }
   return {
     operations: plan.operations.map(({ name, weight }) => `${name} ${weight}`).join(' / '),
     workers: describeWorkers(plan),

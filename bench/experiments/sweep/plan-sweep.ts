@@ -10,11 +10,12 @@ import { cellName } from '../../../results/sweep-text.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import { readLayer } from '../../config/config-layer.js';
 import { type BenchFlags, flagText, modeFlags } from '../../config/flags.js';
-import { parseStoreSpec } from '../../config/plan-store.js';
+import { driverOfStore, parseStoreSpec } from '../../config/plan-store.js';
 import { configOf } from '../../config/recorded-settings.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import { prepareTrace, type TraceFlags } from '../../run/trace/prepare-trace.js';
 import type { SliceObstacle } from '../paired/slice-obstacle.js';
 import { searchDefaults } from '../search/run-search.js';
 import { SeriesNeeds } from '../series/series-needs.js';
@@ -27,6 +28,7 @@ import {
   pointsOf,
   readParameters,
   settingsAt,
+  valueText,
 } from './parameters.js';
 
 export const defaultRepeats = 3;
@@ -42,7 +44,7 @@ const problemsMax = 10;
 
 export interface SweepRequest {
   readonly config: string | BenchConfigInput | undefined;
-  readonly flags: BenchFlags;
+  readonly flags: BenchFlags & Partial<Pick<TraceFlags, 'trace' | 'format' | 'speed'>>;
   readonly vary: readonly string[];
   readonly repeats: string | undefined;
   /** If set, each store's capacity is searched for. */
@@ -92,24 +94,20 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
   // As in `bench run`, an endpoint on the command line replaces the file's store.
   const specs = flags.store ?? (flags.endpoint === undefined ? [...store, ...stores] : []);
   const labels = readLabels(specs, problems);
-  const placeholders = placeholdersOf(specs);
+  // The speed of a trace is not a flag of `bench run`, so it is varied like a placeholder.
+  const variesSpeed = 'speed' in vary || request.vary.some((text) => /^\s*(?:--)?speed\s*=/.test(text));
+  const placeholders = [
+    ...placeholdersOf(specs),
+    ...(flags.trace !== undefined && variesSpeed ? ['speed'] : []),
+  ];
   const parameters = readParameters({ texts: request.vary, lists: vary, placeholders, flags }, problems);
   const repeats = Number(request.repeats ?? fileRepeats ?? defaultRepeats);
   if (slo !== undefined) problems.push(...searchProblems(flags, parameters));
   if (problems.length === 0) problems.push(...sizeProblems(specs.length, parameters, repeats));
   if (problems.length > 0) throw new ConfigurationError(problems);
 
-  const config = await ResolvedConfig.from(settings as BenchConfigInput);
-  const points = pointsOf(parameters);
-  const prepare = (point: number, storeIndex: number, rate: number = searchDefaults.from) => {
-    const spec = specs[storeIndex];
-    const own = settingsAt(flags, parameters, points[point]!);
-    const chosen = spec === undefined ? {} : { store: [fillPlaceholders(spec, parameters, points[point]!)] };
-    const base = sweepDefaults({ ...settings, ...definedOnly(own.flags), ...own.above });
-    const trial = slo && { rate: `${rate}`, threshold: [...slo] };
-    const defaults = slo === undefined ? base : { ...base, ...trialDefaults };
-    return prepareRun(config, { ...own.flags, ...chosen, ...trial }, defaults, { above: own.above });
-  };
+  const cells = { request, specs, parameters, settings: settings as BenchConfigInput };
+  const prepare = cellPlanner(cells, await ResolvedConfig.from(cells.settings));
   const shown = parameters.map((one) => ({ name: one.name, values: shownValues(one, specs) }));
   const grid = { parameters: shown, points: pointsOf(shown) as string[][] };
   const { drivers, loads, obstacles, ...checked } = await checkCells(grid, labels, prepare);
@@ -129,6 +127,45 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
       specs.length === 0
         ? [{ label, spec: `--driver ${drivers.join(', ')}`, facts: {} }]
         : specs.map((spec, i) => ({ label: labels[i]!, spec: redactAll(spec), facts: {} })),
+  };
+}
+
+interface Cells {
+  readonly request: SweepRequest;
+  readonly specs: readonly string[];
+  readonly parameters: readonly Parameter[];
+  /** The configuration file without the sweep's own keys. */
+  readonly settings: BenchConfigInput;
+}
+
+function cellPlanner(
+  { request, specs, parameters, settings }: Cells,
+  config: ResolvedConfig,
+): SweepPlan['prepare'] {
+  const { flags, slo } = request;
+  const points = pointsOf(parameters);
+  const isMixed = new Set(specs.map(driverOfStore)).size > 1;
+  return (point, storeIndex, rate = searchDefaults.from) => {
+    const [spec, values] = [specs[storeIndex], points[point]!];
+    const { flags: varied, above } = settingsAt(flags, parameters, values);
+    const own = {
+      ...varied,
+      ...(spec !== undefined && { store: [fillPlaceholders(spec, parameters, values)] }),
+    };
+    if (flags.trace !== undefined) {
+      const speed = values[parameters.findIndex(({ name }) => name === 'speed')] ?? flags.speed ?? 1;
+      const trace = { trace: flags.trace, format: flags.format, speed: valueText(speed) };
+      return prepareTrace({ ...own, ...trace }, undefined, {
+        base: fairDefaults,
+        config: settings,
+        above,
+        isMixed,
+      });
+    }
+    const base = sweepDefaults({ ...settings, ...definedOnly(varied), ...above });
+    if (slo === undefined) return prepareRun(config, own, base, { above });
+    const trial = { rate: `${rate}`, threshold: [...slo] };
+    return prepareRun(config, { ...own, ...trial }, { ...base, ...trialDefaults }, { above });
   };
 }
 
@@ -165,15 +202,14 @@ function searchProblems(flags: BenchFlags, parameters: readonly Parameter[]): Co
     }));
 }
 
-/**
- * Returns the default settings of a sweep. All stores get the same connection mode, because differences
- * between the drivers' defaults would otherwise decide many comparisons.
- */
+/** All stores get the same connection mode, because the drivers' defaults would otherwise decide many comparisons. */
+const fairDefaults = { raw: false, connections: 'per-worker' } as const;
+
 function sweepDefaults(given: Readonly<Record<string, unknown>>): BenchConfigInput {
   const hasOwnEnd = ['maxOperations', 'max_operations', 'stages', 'mode'].some(
     (key) => given[key] !== undefined,
   );
-  return { raw: false, connections: 'per-worker', ...(!hasOwnEnd && { duration: durationFor(given) }) };
+  return { ...fairDefaults, ...(!hasOwnEnd && { duration: durationFor(given) }) };
 }
 
 /** Redis Sentinel takes about 10 s to demote a master that has returned, and a recovery takes 3 s to confirm. */
@@ -268,6 +304,8 @@ async function checkCells(
         loads.push(loadFacts(plan));
         if (Number.isFinite(plan.durationMs))
           plannedMs[point] = plan.warmUpMs + plan.durationMs + plan.coolDownMs;
+        if (plan.trace !== undefined)
+          plannedMs[point] = plan.trace.entries.offsetUs.at(-1)! / 1000 / plan.trace.speed;
         summary.isOpenLoop &&= plan.mode.kind === 'rate';
         summary.isCacheLoad ||= plan.operations.some(
           ({ name, operation = name }) => operation === 'get_or_put',
@@ -321,7 +359,7 @@ function checkCell(plan: BenchPlan, first: BenchPlan): void {
       path: sharedSettings[key] as string,
       message: `the drivers ${first.driver} and ${plan.driver} have different defaults; set --${sharedSettings[key]}`,
     }));
-  if (!Number.isFinite(plan.durationMs) && !Number.isFinite(plan.operationsMax))
+  if (!Number.isFinite(plan.durationMs) && !Number.isFinite(plan.operationsMax) && plan.trace === undefined)
     problems.push({ path: 'duration', message: 'the runs of a sweep must end; set a finite duration' });
   if (problems.length > 0) throw new ConfigurationError(problems);
 }

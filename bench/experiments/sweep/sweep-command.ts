@@ -8,6 +8,7 @@ import { declareFlags } from '../../config/declare-flags.js';
 import type { RunArguments } from '../../config/flags.js';
 import { kindNames } from '../../config/store-table.js';
 import { plainText, textTable } from '../../report/terminal/text-table.js';
+import { traceOptions } from '../../run/trace/prepare-trace.js';
 import { ArgumentReader } from '../read-arguments.js';
 import { runSeries, warn } from '../series/run-series.js';
 import { commandLine } from './describe-sweep.js';
@@ -20,6 +21,9 @@ interface SweepArguments extends RunArguments {
   repeats?: string | undefined;
   resume?: string | undefined;
   slo?: string[] | undefined;
+  trace?: string;
+  format?: string | undefined;
+  speed?: string | undefined;
   method?: 'slices' | 'runs' | undefined;
   dryRun: boolean;
   markdown: boolean;
@@ -35,13 +39,37 @@ export const sweepCommand: CommandModule<object, SweepArguments> = {
   },
 };
 
+const text = { type: 'string', requiresArg: true } as const;
+const off = { type: 'boolean', default: false } as const;
+const sweepOptions = {
+  vary: {
+    ...text,
+    array: true,
+    describe:
+      'NAME=a,b,c: the values of a flag, or of a {NAME} placeholder in a store; may be repeated. Separate values that contain commas with semicolons',
+  },
+  slo: {
+    ...text,
+    array: true,
+    describe:
+      "Report each store's capacity: the highest rate that meets this SLO, such as 'p99 < 2ms'; may be repeated",
+  },
+  ...traceOptions,
+  repeats: { ...text, describe: `Runs of each store at each point (default ${defaultRepeats})` },
+  method: {
+    ...text,
+    choices: ['slices', 'runs'],
+    describe:
+      'Measure the stores of a point in paired slices, or in whole runs (default: slices where they apply)',
+  },
+  'dry-run': { ...off, describe: 'Check every point and print the plan, without running anything' },
+  resume: { ...text, describe: 'Continue the sweep in this folder; give the same flags as before' },
+  markdown: { ...off, describe: 'Print the report as Markdown' },
+  'run-charts': { ...off, describe: 'Also draw the charts of every single run' },
+} as const;
+
 function options(yargs: Argv): Argv {
-  const text = { type: 'string', requiresArg: true } as const;
-  const off = { type: 'boolean', default: false } as const;
-  const own = yargs.group(
-    ['vary', 'slo', 'repeats', 'method', 'dry-run', 'resume', 'markdown', 'run-charts'],
-    'Sweep:',
-  );
+  const own = yargs.group(Object.keys(sweepOptions), 'Sweep:');
   return declareFlags(own, {
     help: {
       store: `Store to compare; may be repeated. A kind (${kindNames.join(', ')}) or a path is started fresh for every run, and takes a label and arguments: "io4=valkey --io-threads 4". A URL names a running store`,
@@ -54,31 +82,7 @@ function options(yargs: Argv): Argv {
       strict: 'Exit with code 5 unless the verdict of every run is VALID',
     },
   })
-    .option('vary', {
-      ...text,
-      array: true,
-      describe:
-        'NAME=a,b,c: the values of a flag, or of a {NAME} placeholder in a store; may be repeated. Separate values that contain commas with semicolons',
-    })
-    .option('slo', {
-      ...text,
-      array: true,
-      describe:
-        "Report each store's capacity: the highest rate that meets this SLO, such as 'p99 < 2ms'; may be repeated",
-    })
-    .option('repeats', { ...text, describe: `Runs of each store at each point (default ${defaultRepeats})` })
-    .option('method', {
-      ...text,
-      choices: ['slices', 'runs'],
-      describe: 'Measure the stores of a point in paired slices, or in whole runs (default: slices where they apply)',
-    })
-    .option('dry-run', { ...off, describe: 'Check every point and print the plan, without running anything' })
-    .option('resume', {
-      ...text,
-      describe: 'Continue the sweep in this folder; give the same flags as before',
-    })
-    .option('markdown', { ...off, describe: 'Print the report as Markdown' })
-    .option('run-charts', { ...off, describe: 'Also draw the charts of every single run' })
+    .options(sweepOptions)
     .epilogue(
       'Exit code 4: a threshold or guarantee failed in some run. Exit code 5: some run failed, so the sweep is inconclusive.',
     )
@@ -119,8 +123,12 @@ function checkArguments(given: SweepArguments): void {
   const reader = new ArgumentReader();
   if (given.ui !== undefined && given.method === 'slices')
     reader.reject('--ui', 'shows one run at a time; use --method runs');
+  if (given.trace !== undefined && given.slo !== undefined)
+    reader.reject('--slo', 'cannot change the rate of a trace; use --threshold with --vary speed=1,2,4');
+  if (given.trace === undefined && (given.format ?? given.speed) !== undefined)
+    reader.reject(given.format === undefined ? '--speed' : '--format', 'needs --trace');
   if (given.json && given.markdown) reader.reject('--markdown', 'cannot be combined with --json; choose one');
-  for (const flag of ['repeats', 'resume', 'method'] as const)
+  for (const flag of ['repeats', 'resume', 'method', 'trace', 'format', 'speed'] as const)
     if (Array.isArray(given[flag])) reader.reject(`--${flag}`, 'is given more than once; give it once');
   reader.done();
 }

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sweepSchema } from '../../../results/sweep.js';
@@ -100,4 +100,47 @@ test(
       });
     }),
   120_000,
+);
+
+test.runIf(hasRedis)('several stores are measured in slices, or in whole runs once one fails', () =>
+  withFolder(async (folder) => {
+    const stores = [
+      '--store',
+      'a=redis',
+      '--store',
+      'b=redis --maxmemory {mem}',
+      '--vary',
+      'mem=1gb,nonsense',
+    ];
+    const load = ['--repeats', '1', '--duration', '400ms', '--operations', 'put=1', '--method', 'slices'];
+    const { stdout } = await runRkv(['bench', 'sweep', ...stores, ...load, '--no-charts', '--json'], folder);
+    const { runs, wholeRuns = [] } = sweepSchema.parse(JSON.parse(stdout));
+    expect(wholeRuns).toContainEqual({ point: 1, reason: 'a run failed' });
+    expect(runs.map(({ verdict }) => verdict === 'FAILED')).toEqual([false, false, false, true]);
+    // On a starved machine, a store can fall so far behind that it works between its slices.
+    const isSliced = !wholeRuns.some(
+      ({ point, reason }) => point === 0 && reason.includes('between its slices'),
+    );
+    expect(runs.map(({ slices }) => slices !== undefined)).toEqual([isSliced, isSliced, false, false]);
+  }),
+);
+
+test.runIf(hasRedis)('a trace is replayed at each speed', () =>
+  withFolder(async (folder) => {
+    const lines = Array.from(
+      { length: 40 },
+      (_, i) => `${(1000 + i / 100).toFixed(6)} [0 127.0.0.1:1] "SET" "k${i}" "v"`,
+    );
+    writeFileSync(join(folder, 'monitor.txt'), `${lines.join('\n')}\n`);
+    const words = ['--store', 'redis', '--trace', 'monitor.txt', '--vary', 'speed=1,2', '--repeats', '1'];
+    const { stdout } = await runRkv(['bench', 'sweep', ...words, '--no-charts', '--json'], folder);
+    const replays = sweepSchema.parse(JSON.parse(stdout)).runs.map((run) => {
+      const { total, config } = JSON.parse(read(folder, join(run.folder!, 'results.json')));
+      return [total.ok, config.trace.speed];
+    });
+    expect(replays).toEqual([
+      [40, 1],
+      [40, 2],
+    ]);
+  }),
 );

@@ -10,13 +10,23 @@ import { loadConfig } from '../../config/load-config.js';
 import { askedOf } from '../../config/plan-operations.js';
 import { stepsInput } from '../../config/replayed-input.js';
 import type { BenchConfigInput } from '../../config/schema.js';
-import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
 import { headerBytes } from '../../verify/index.js';
 import type { OpenSchedule } from '../../workload/schedule/index.js';
 import { hitRatios, preloadOf, type Trace, withExpiryCommands } from '../../workload/trace/index.js';
+import { type PreparedRun, prepareRun } from '../prepare-run.js';
 import { readTrace, traceFormats } from './read-trace.js';
 
-interface TraceFlags extends BenchFlags {
+const text = { type: 'string', requiresArg: true } as const;
+export const traceOptions = {
+  trace: {
+    ...text,
+    describe: 'Trace file to replay: a recording, Redis MONITOR output, CSV, or a Twitter cache trace',
+  },
+  format: { ...text, describe: 'Format of the trace: recorded, monitor, csv or twitter (default: detected)' },
+  speed: { ...text, describe: 'Speed of a recording or trace: 2 takes half the time (default 1)' },
+} as const;
+
+export interface TraceFlags extends BenchFlags {
   /** A configuration file for the settings that a trace lacks, such as the driver and thresholds. */
   config?: string | undefined;
   trace: string;
@@ -58,16 +68,33 @@ interface RecordedRun {
   coolDownMs: number;
 }
 
+/** What a sweep adds to the flags. */
+interface SweepLayers {
+  readonly base: BenchConfigInput;
+  readonly config: BenchConfigInput;
+  readonly above: BenchConfigInput;
+  /** Whether the stores have different drivers, which can only share plain gets, puts and deletes. */
+  readonly isMixed: boolean;
+}
+
 /** Rejects with a ConfigurationError that names every problem. */
-export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): Promise<PreparedRun> {
+export async function prepareTrace(
+  given: TraceFlags,
+  recorded?: RecordedRun,
+  sweep?: SweepLayers,
+): Promise<PreparedRun> {
   const speed = readSpeed(given, recorded !== undefined);
   const { trace: file, speed: _, format: __, config, ...flags } = given;
-  const own = await readConfig(config);
-  const layers = [recorded?.settings, own.config, readFlags(flags).config];
+  const own = sweep === undefined ? await readConfig(config) : { config: sweep.config, notes: [] };
+  const layers = [recorded?.settings, own.config, readFlags(flags).config, sweep?.above];
   const settings: BenchConfigInput = Object.assign({}, ...layers);
   const driver = driverNameOf(...layers);
   // Neither a recording nor the verifier can represent store commands.
-  const plainBecause = (settings.verify && '--verify') || (settings.record && '--record') || undefined;
+  const plainBecause =
+    (settings.verify && '--verify') ||
+    (settings.record && '--record') ||
+    (sweep?.isMixed && 'A sweep of different drivers') ||
+    undefined;
   const read = await readTrace(given, { asCaptured: driver === 'redis' && plainBecause === undefined });
   const { operations, sha256 } = read;
   const { entries, notes: ttlNotes } = withTtls(read.entries, driver, plainBecause);
@@ -98,11 +125,12 @@ export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): P
     flags,
     {
       ...recorded?.settings,
+      ...sweep?.base,
       // Use twice the recorded number of workers. A recorded closed loop kept all its workers busy, so without
       // spare workers every slow reply would delay the next operation.
       concurrentWorkers: Math.max(workersDefault, 2 * recordedWorkers),
     },
-    { above: preloadsTraceKeys ? { preload: standInPreload } : {} },
+    { above: { ...sweep?.above, ...(preloadsTraceKeys && { preload: standInPreload }) } },
   );
   const { verify } = prepared.plan;
   const preload = preloadsTraceKeys ? preloadOf(read.asOperations(), read.entries) : undefined;
