@@ -85,7 +85,7 @@ test('merging keeps the totals and the extreme rates of any windows', () => {
 test('heat maps and resource curves of a long run keep every count and the highest value', () =>
   withFolder(async (folder) => {
     const [usual, slow] = [100, 50_000].map((us) => {
-      const histogram = build({ numberOfSignificantValueDigits: 1 });
+      const histogram = build();
       histogram.recordValue(us);
       return encodeIntoCompressedBase64(histogram);
     });

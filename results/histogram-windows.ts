@@ -2,8 +2,8 @@
 // latency-steps.ts, and those of a long run are added up into longer windows, so that any run fits in memory.
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { decodeFromCompressedBase64 } from 'hdr-histogram-js';
-import { stepCounts } from './latency-steps.js';
+import { highestOfCounter, visitCounters } from './histogram-counters.js';
+import { StepCounter } from './latency-steps.js';
 import { RunFileError } from './read-run.js';
 import { fileLabel } from './tables.js';
 
@@ -53,7 +53,7 @@ export async function readHistograms(path: string): Promise<Map<string, Histogra
       append(found, spanSeconds, {
         fromSeconds,
         toSeconds: fromSeconds + Number(length),
-        counts: stepCounts(decodeFromCompressedBase64(encoded!, 32, false)),
+        counts: stepCounts(encoded!),
       });
     } catch (error) {
       damaged = new RunFileError({ path, line: number }, 'its histogram cannot be decoded', error);
@@ -64,6 +64,12 @@ export async function readHistograms(path: string): Promise<Map<string, Histogra
     for (const own of windows.values()) for (const one of own.splice(0)) append(own, spanSeconds, one);
   }
   return windows;
+}
+
+function stepCounts(encoded: string): Map<number, number> {
+  const steps = new StepCounter();
+  visitCounters(encoded, (index, count) => steps.add(highestOfCounter(index - 1) + 1, count));
+  return steps.counts;
 }
 
 function append(windows: Window[], spanSeconds: number, window: Window): void {

@@ -1,6 +1,5 @@
 // Logarithmic latency buckets ("steps") about 10% wide, used for heat maps. This file also runs in the
 // browser.
-import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 
 /** The number of steps per factor of ten. */
 export const stepsPerDecade = 24;
@@ -8,19 +7,6 @@ export const stepsPerDecade = 24;
 /** Returns the lower bound of a step, in microseconds. */
 export function stepUs(step: number): number {
   return 10 ** (step / stepsPerDecade);
-}
-
-/** Counts how many of a histogram's samples fall into each logarithmic bucket. */
-export function stepCounts(of: Histogram): Map<number, number> {
-  const steps = new StepCounter();
-  const histogram = of as JsHistogram;
-  // The library's iterators are thirty times slower than this loop.
-  const last = histogram.countsArrayIndex(histogram.maxValue);
-  for (let index = 0; index <= last; index++) {
-    const count = histogram.getCountAtIndex(index);
-    if (count > 0) steps.add(histogram.valueFromIndex(index), count);
-  }
-  return steps.counts;
 }
 
 /** Counts latencies per logarithmic bucket. Latencies must be added in ascending order. */
