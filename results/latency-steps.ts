@@ -4,9 +4,15 @@
 /** The number of steps per factor of ten. */
 export const stepsPerDecade = 24;
 
+/** Reading a long run needs these bounds millions of times, and a power is slow to compute. */
+const boundsUs = Float64Array.from(
+  { length: 10 * stepsPerDecade },
+  (_, step) => 10 ** (step / stepsPerDecade),
+);
+
 /** Returns the lower bound of a step, in microseconds. */
 export function stepUs(step: number): number {
-  return 10 ** (step / stepsPerDecade);
+  return boundsUs[step] ?? 10 ** (step / stepsPerDecade);
 }
 
 /** Counts latencies per logarithmic bucket. Latencies must be added in ascending order. */

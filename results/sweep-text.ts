@@ -1,5 +1,6 @@
 // Formats the names, numbers and table of a sweep, so that the terminal, Markdown, charts and pages all
 // agree.
+
 import { counted, formatRate, percent } from './format.js';
 import { type MetricUnit, sweepMetrics } from './metrics.js';
 import {
@@ -12,33 +13,21 @@ import {
   sweepMetricNames,
 } from './sweep.js';
 import { faultHeadings, faultMetricNames, spreadText } from './sweep-faults.js';
+import { formatBytes, formatLatencyMs } from './text/formats.js';
 
 const formats: Readonly<Record<MetricUnit, (value: number) => string>> = {
   'ops/s': (value) => `${formatRate(Number(value.toPrecision(3)))} ops/s`,
-  ms: (ms) => timeText(ms * 1000),
-  s: (seconds) => timeText(seconds * 1e6),
+  ms: formatLatencyMs,
+  s: (seconds) => formatLatencyMs(seconds * 1000),
   share: (share) => `${digits(share * 100)}%`,
-  'us/op': timeText,
-  bytes: bytesText,
-  'bytes/s': (bytes) => `${bytesText(bytes)}/s`,
+  'us/op': (us) => formatLatencyMs(us / 1000),
+  bytes: formatBytes,
+  'bytes/s': (bytes) => `${formatBytes(bytes)}/s`,
 };
 
 export const metricTexts = Object.fromEntries(
   Object.entries(sweepMetrics).map(([name, row]) => [name, { ...row, format: formats[row.unit] }]),
 ) as Readonly<Record<SweepMetric, (typeof sweepMetrics)[SweepMetric] & { format(value: number): string }>>;
-
-function bytesText(bytes: number): string {
-  return scaled(bytes, ['B', 'kB', 'MB']);
-}
-
-function timeText(us: number): string {
-  return scaled(us, ['µs', 'ms', 's']);
-}
-
-/** Each unit is 1000 times the one before it. */
-function scaled(value: number, [unit, ...larger]: readonly string[]): string {
-  return value >= 999.5 && larger.length > 0 ? scaled(value / 1000, larger) : `${digits(value)} ${unit}`;
-}
 
 function digits(value: number): string {
   return String(Number(value.toPrecision(3)));

@@ -29,6 +29,7 @@ const healthy: OperationStatistics = {
   responseTimeMs: times,
   serviceTimeMs: times,
 };
+const intervals = { opsPerSecond: { low: 4900, high: 5150 }, p99Ms: { low: 1, high: 5.73 } };
 const schedule = {
   offered: 1e5,
   dropped: 0,
@@ -68,7 +69,9 @@ function htmlOf(results: Results): string {
 test.each([schedule, null])(
   'a run with two operations fits 14 lines of 80 columns without wrapping',
   (one) => {
-    const lines = renderReport(runWith({ missing: 20_000 }, { schedule: one }), 'results/a').split('\n');
+    const lines = renderReport(runWith({ missing: 20_000 }, { schedule: one, intervals }), 'results/a').split(
+      '\n',
+    );
     expect(lines.length).toBeLessThanOrEqual(14);
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
     expect(lines.join('\n')).toContain('\nBenchmark finished\nNo Errors\n');
@@ -109,6 +112,8 @@ const store = { label: 'a', product: null, version: null, settings: {}, started:
 test.each<[string, Results]>([
   ['20,123', runWith({ missing: 20_123 })],
   ['700 of 1,000 keys not found', runWith({ lookups: 1000, lookupMisses: 700 })],
+  ['±3%', runWith({}, { intervals })],
+  ['+200%', runWith({}, { intervals })],
   ['1,777', runWith({ mismatched: 1777 })],
   ['4,321', runWith({}, { errors: [error] })],
   ['3,456 attempts retried', runWith({ retried: 3456 })],

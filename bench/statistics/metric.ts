@@ -12,7 +12,7 @@ import {
   statistics as table,
 } from '../../results/metrics.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
-import { formatLatencyMs } from '../../results/text/formats.js';
+import { formatBytes, formatLatencyMs } from '../../results/text/formats.js';
 import { isLowerBound } from '../../results/unanswered.js';
 import { outageOf, type Reading, slowestRecoveryOf } from './failover-metrics.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
@@ -168,9 +168,9 @@ export function formatMetric(value: number, statistic: StatisticName): string {
     case 'us/op':
       return formatLatencyMs(value / 1000);
     case 'bytes':
-      return bytesText(value);
+      return formatBytes(value);
     case 'bytes/s':
-      return `${bytesText(value)}/s`;
+      return `${formatBytes(value)}/s`;
   }
 }
 
@@ -204,11 +204,6 @@ function hitRatio({ config, operations }: Results, only: string | null): number 
     misses += operations[name]?.missing ?? 0;
   }
   return ratioOf(reads - misses, reads);
-}
-
-function bytesText(bytes: number): string {
-  const step = Math.min(3, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
-  return `${significant(bytes / 1000 ** step)} ${['B', 'kB', 'MB', 'GB'][step]}`;
 }
 
 function ratioOf(part: number, whole: number): number | undefined {

@@ -114,7 +114,7 @@ describe('thresholds', () => {
 
 describe('cache and store metrics', () => {
   const counts = (ok: number, missing: number) => ({ ...statistics, ok, missing, failed: 0 });
-  const totals = { seconds: 2, cpuUs: 5000, receivedBytes: 3e6, sentBytes: 1e6 };
+  const totals = { seconds: 2, cpuUs: 5000, receivedBytes: 3 * 2 ** 20, sentBytes: 2 ** 20 };
   const sizes = { keys: 100, dataBytes: 13_000, freshDataBytes: 1000 };
   const run = {
     run: { end: 'completed', measuredSeconds: 2 },
@@ -143,7 +143,7 @@ describe('cache and store metrics', () => {
     ['hit_ratio', 0.75, '75%'],
     ['lookup.hit_ratio', 0.9, '90%'],
     ['pop.hit_ratio', 0.75, '75%'],
-    ['bytes_per_second', 2e6, '2 MB/s'],
+    ['bytes_per_second', 2 ** 21, '2 MiB/s'],
     ['store_cpu_us_per_op', 5, '5 µs'],
     ['store_bytes_per_key', 120, '120 B'],
   ])('%s is %d, and a threshold can quote its printed value', (name, value, text) => {

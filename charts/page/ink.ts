@@ -52,13 +52,6 @@ export function onInkChange(change: () => void): void {
   darkQuery.onchange = change;
 }
 
-/** Formats a rate, for example `12,345` or `0.42`. */
-export function formatRate(value: number): string {
-  if (value === 0) return '0';
-  const digits = value < 10 ? 2 : value < 100 ? 1 : 0;
-  return value.toLocaleString('en-US', { maximumFractionDigits: digits });
-}
-
 /** Formats a duration, for example `42 s`, `3 min 05 s` or `2 h 10 min`. */
 export function formatDuration(seconds: number): string {
   const whole = Math.max(0, Math.round(seconds));

@@ -1,9 +1,11 @@
 // The header of a run's page: status, progress, key metrics, conclusion, verdict, and the controls of a live
 // run.
+
+import { formatRate } from '../../results/format.js';
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
 import { FaultControls } from './fault-controls.js';
-import { formatDuration, formatRate } from './ink.js';
+import { formatDuration } from './ink.js';
 import { filePath } from './links.js';
 import type { PageRun, PageWindow } from './page-run.js';
 

@@ -1,7 +1,9 @@
 // The list of stored runs. Users can filter it, sort it by a column, and select two or more runs to compare.
+
+import { formatRate } from '../../results/format.js';
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
-import { formatRate, formatStart } from './ink.js';
+import { formatStart } from './ink.js';
 import { comparePath, runPath } from './links.js';
 import type { RunEntry } from './page-run.js';
 

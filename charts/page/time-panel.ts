@@ -2,11 +2,12 @@
 // crosshair and the zoom. Dragging zooms in, Escape or a double click resets the zoom, and the arrow keys
 // step through the windows.
 import uPlot from 'uplot';
+import { formatRate } from '../../results/format.js';
 import type { Annotation } from '../../results/schema.js';
 import { countAxis, formatLatency, latencyAxis } from '../axes.js';
 import { annotationColors } from '../theme.js';
 import { eventStrip } from './event-strip.js';
-import { formatRate, ink } from './ink.js';
+import { ink } from './ink.js';
 import type { EventRow, PageViolation } from './page-run.js';
 
 export interface Line {

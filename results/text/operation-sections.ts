@@ -43,11 +43,12 @@ export function operationsSection(results: Results): Section {
   return {
     title: 'Operations',
     parts: [
-      responseTable(named, total),
+      withIntervals(responseTable(named, total), results),
       ...unansweredNotes(results).map((note) => ({ note, isWarning: true })),
       ...own.flatMap(lookupNotes),
       ...missNotes(results),
       ...retryNotes(total),
+      ...(results.intervals === undefined ? [] : [{ note: intervalsNote, isDetail: true }]),
       ...indexNotes(config),
       ...(config.mode === 'rate'
         ? [{ ...service, title: 'Service times (from sending the request)', isDetail: true }]
@@ -78,6 +79,31 @@ function responseTable(named: readonly Named[], total: OperationStatistics): Tab
     { heading: 'ops/s', cell: ({ opsPerSecond }) => formatRate(opsPerSecond) },
     ...latencies(named, (one) => one.responseTimeMs),
   ]);
+}
+
+const intervalsNote = 'The intervals cover the variation within this run. Separate runs can differ by more.';
+
+/** Adds a row with the margins of the row for all operations. A margin reaches the farther end of its interval. */
+function withIntervals(table: Table, { intervals, total }: Results): Table {
+  if (intervals === undefined) return table;
+  const margin = (interval: { low: number; high: number } | undefined, value: number | undefined): string => {
+    if (interval === undefined || !value) return '';
+    const share = Math.max(interval.high - value, value - interval.low) / value;
+    // Nothing can fall by more than 100%, so such a margin is that of the upper end.
+    return `${share < 1 ? '±' : '+'}${percent(Math.max(share, 0.001))}`;
+  };
+  const margins: Readonly<Record<string, string>> = {
+    operation: '95% CI',
+    'ops/s': margin(intervals.opsPerSecond, total.opsPerSecond),
+    p50: margin(intervals.p50Ms, total.responseTimeMs?.p50),
+    p95: margin(intervals.p95Ms, total.responseTimeMs?.p95),
+    p99: margin(intervals.p99Ms, total.responseTimeMs?.p99),
+  };
+  const above = table.rows.at(-1)!.cells;
+  const cells = table.columns.map(({ heading }, index) =>
+    above[index] === noValue ? '' : (margins[heading] ?? ''),
+  );
+  return { ...table, rows: [...table.rows, { cells }] };
 }
 
 function failedTable(named: readonly Named[]): Table {

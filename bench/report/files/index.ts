@@ -1,5 +1,4 @@
 export type { AppendedFile } from './appended-file.js';
-export { highestOfCounter, visitCounters } from '../../../results/histogram-counters.js';
 export { type JunitSuite, writeJunit } from './junit-file.js';
 export {
   collidingOperations,
