@@ -4,25 +4,11 @@ import { relative } from 'node:path';
 import type { SweepRun } from '../../../results/sweep.js';
 import { SharedThreads } from '../../load/paired/sliced-load.js';
 import { drawCharts } from '../../run/draw-charts.js';
-import type { PreparedRun } from '../../run/prepare-run.js';
 import { measurePair } from '../paired/measure-pair.js';
-import { type SliceObstacle, sliceObstacle } from '../paired/slice-obstacle.js';
 import type { SlicedRun } from '../paired/sliced-side.js';
 import { progressText } from '../series/progress-text.js';
 import type { MeasuredTurn, TurnContext } from './measured-turn.js';
 import { measuredRow } from './run-row.js';
-
-/** A sweep reports each store's own numbers, and not only their ratios, so more stands against slices than in a comparison. */
-export function sweepObstacle(runs: readonly PreparedRun[]): SliceObstacle | undefined {
-  const doubt = (reason: string): SliceObstacle => ({ reason, canBeOverruled: true });
-  const obstacle = sliceObstacle(runs);
-  if (obstacle !== undefined) return obstacle;
-  if (runs.some(({ plan }) => plan.thresholds.length > 0))
-    return doubt('thresholds need an uninterrupted load');
-  if (runs.some(({ plan }) => plan.ttlMs !== undefined))
-    return doubt('keys would also expire between their slices');
-  return undefined;
-}
 
 /**
  * `turns` has one entry for each store. Resolves with their results, with the reason against slices, or with

@@ -20,7 +20,6 @@ import type { SliceObstacle } from '../paired/slice-obstacle.js';
 import { searchDefaults } from '../search/run-search.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { loadFacts, sharedLoad, shownValues } from './describe-sweep.js';
-import { sweepObstacle } from './measure-in-slices.js';
 import {
   fillPlaceholders,
   type Parameter,
@@ -30,6 +29,7 @@ import {
   settingsAt,
   valueText,
 } from './parameters.js';
+import { sweepObstacle } from './sweep-obstacle.js';
 
 export const defaultRepeats = 3;
 export const defaultDuration = '10s';
