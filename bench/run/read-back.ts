@@ -5,6 +5,7 @@ import { reasonOf } from '../../platform/rkv-error.js';
 import { formatDurationMs } from '../../results/text/formats.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { AuditPlan, OperationsReport } from '../load/load-plan.js';
+import type { LoadHost } from '../load/load-threads.js';
 import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 
 /**
@@ -37,6 +38,8 @@ export async function readBack(context: FinalReadsContext, keys: Keys): Promise<
     keys.onOperations(report);
     if (report.records.length > 0 && !stop.aborted) watchdog.refresh();
   };
+  // Starting a thread can take seconds on a busy machine, which says nothing about the store.
+  const firstHost = hostThatReportsOpen(context.host, () => stop.aborted || watchdog.refresh());
   let failure: string | undefined;
   try {
     for (let pending = keys.pending(), round = 0; pending.length > 0; pending = keys.pending(), round++) {
@@ -48,7 +51,7 @@ export async function readBack(context: FinalReadsContext, keys: Keys): Promise<
       if (round > 0) await sleep(pauseMs);
       const audit = { keys: pending, areCounters: keys.areCounters === true, runStartMs: 0 };
       const found = await runUnmeasured(
-        { ...context, signal: stop, onOperations, audit },
+        { ...context, host: round === 0 ? firstHost : context.host, signal: stop, onOperations, audit },
         readsOf(plan),
       ).then((outcome) => outcome?.failure?.reason ?? outcome?.abortReason, reasonOf);
       failure = stop.aborted ? (found ?? failure) : found;
@@ -57,6 +60,19 @@ export async function readBack(context: FinalReadsContext, keys: Keys): Promise<
   } finally {
     clearTimeout(watchdog);
   }
+}
+
+/** Returns a host that calls `onOpen` whenever one of its threads has opened the driver. */
+export function hostThatReportsOpen(host: LoadHost, onOpen: () => void): LoadHost {
+  return {
+    startDelayMs: host.startDelayMs,
+    watch: (options) => host.watch(options),
+    openThread(plan) {
+      const thread = host.openThread(plan);
+      thread.on('message', ({ kind }) => kind === 'ready' && onOpen());
+      return thread;
+    },
+  };
 }
 
 function readsOf(plan: BenchPlan): Pick<BenchPlan, 'operations'> & Partial<BenchPlan> {

@@ -1,7 +1,6 @@
 // Writes a trickle of keys beside the load, each only once, and reads them back after the run. The load's own keys cannot
 // show a loss once a later put has replaced it, but nothing ever replaces these. They have their own thread and
 // connections, so they are in no measurement of the load.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { counted, oneLine } from '../../results/format.js';
 import type { Verification } from '../../results/schema.js';
@@ -20,14 +19,14 @@ import {
   writeOnceSequenceFirst,
 } from '../verify/index.js';
 import { getOrPut } from '../workload/custom-commands/get-or-put.js';
-import { type FinalReadsContext, readBack } from './read-back.js';
+import { type FinalReadsContext, hostThatReportsOpen, readBack } from './read-back.js';
 import { forEachRecord } from './recorded-operations.js';
 
 /** With several workers, one slow request does not stop the trickle. */
 const workersMin = 4;
 const valueBytes = 64;
 const reportIntervalMs = 100;
-/** The load waits at most this long for the first key. */
+/** Once the driver is open, the load waits at most this long for the first key. */
 const firstKeyMsMax = 5000;
 /** Deleting stops after this long, plus `deleteMsPerKey` for each key. */
 const deleteMsMin = 10_000;
@@ -80,15 +79,19 @@ export class WriteOnceKeys {
   /** Resolves when the store has answered the first request, so that there is something to lose from the start. */
   async start(keysPerSecond: number): Promise<void> {
     const { plan, signal } = this.#context;
-    const answered = new AbortController();
+    let proceed = (): void => {};
+    const answered = new Promise<void>((resolve) => {
+      proceed = resolve;
+    });
+    const host = hostThatReportsOpen(this.#context.host, () => setTimeout(proceed, firstKeyMsMax).unref());
     const onOperations = (report: OperationsReport): void => {
       this.#addWrites(report);
-      if (this.#keys.size > 0) answered.abort();
+      if (this.#keys.size > 0) proceed();
     };
     const until = AbortSignal.any([signal, this.#stop.signal]);
     const thinkTime = { kind: 'constant', meanMs: (1000 * plan.concurrentWorkers) / keysPerSecond } as const;
     this.#writing = runUnmeasured(
-      { ...this.#context, signal: until, onOperations },
+      { ...this.#context, host, signal: until, onOperations },
       {
         // The put is sent only if a read found nothing, so it never replaces a value.
         operations: plan.operations,
@@ -108,8 +111,8 @@ export class WriteOnceKeys {
       .catch((error: unknown) => {
         this.#problem ??= `writing them failed (${oneLine(reasonOf(error))})`;
       })
-      .finally(() => answered.abort());
-    await sleep(firstKeyMsMax, undefined, { signal: answered.signal }).catch(() => {});
+      .finally(proceed);
+    await answered;
   }
 
   async stop(): Promise<void> {
