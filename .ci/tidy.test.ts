@@ -107,9 +107,9 @@ const impure = [
   'bench/faults/perform-command.ts',
   'bench/verify/history-file/read-history.ts',
 ];
-const pureModules = ['node:assert/strict', 'node:crypto', 'hdr-histogram-js', 'zod'];
+const pureModules = ['node:assert/strict', 'node:crypto', 'edn-data', 'hdr-histogram-js', 'zod'];
 const impureGlobals: readonly (readonly [RegExp, string])[] = [
-  [/\bDate\b(?!\.UTC)/, 'take the wall clock as an argument'],
+  [/(?<!instanceof )\bDate\b(?!\.UTC)/, 'take the wall clock as an argument'],
   [/\bperformance\b/, 'take a monotonic clock as an argument'],
   [/\bMath\.random\b/, 'take a random generator as an argument'],
   [/\b(setTimeout|setInterval|setImmediate|queueMicrotask)\b/, 'let the owner call a tick'],
