@@ -15,7 +15,7 @@ test('rkv bench run measures the bundled cluster and writes tables, charts and a
     expect(stderr).not.toMatch(/error/i);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^Benchmark finished\nNo Errors\n/m);
-    expect(stdout).toMatch(/[\d,]+ ops\/s {3}p99 [\d.]+ (µs|ms)/);
+    expect(stdout).toMatch(/^all +[\d,]+ .* [\d.]+ (µs|ms) /m);
     const { files, text, results, current } = await readRunFiles(folder);
     const labels = ['get', 'get-own-puts', 'put'];
     expect(files).toEqual(

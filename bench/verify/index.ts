@@ -1,6 +1,5 @@
 /** Verification: self-identifying values, the history of reads and writes, and the checks on it. */
 
-export { gapsIn } from '../../results/verification-gaps.js';
 export { checkHistory } from './check-history.js';
 export { checkRegister } from './check-register.js';
 export { Counters } from './counters.js';

@@ -33,7 +33,7 @@ export interface Column extends Marks {
   readonly dropRank?: number;
 }
 
-export interface Row extends Marks {
+interface Row extends Marks {
   readonly cells: readonly string[];
   /** The row as a sentence, for tables whose cells are too long for a terminal's columns. */
   readonly line?: string;

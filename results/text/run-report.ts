@@ -27,7 +27,7 @@ export interface RunReport {
   readonly output: Section;
 }
 
-export interface ReportContext {
+interface ReportContext {
   /** The run's folder, if the reader can use its path. */
   readonly folder?: string;
   /** The store's costs, from the code that also computes them for thresholds and sweeps. */
