@@ -1,5 +1,5 @@
 // The error for an invalid configuration. It lists all problems, and is thrown before anything starts.
-import { redactAll } from './redact.js';
+import { redactAll, redactedMarker } from './redact.js';
 import { RkvError } from './rkv-error.js';
 
 export interface ConfigurationProblem {
@@ -27,11 +27,14 @@ function describe(problem: ConfigurationProblem): string {
   return problem.path === '' ? problem.message : `${problem.path}: ${problem.message}`;
 }
 
+/** Searching a longer value for secrets could take seconds, so it is left out as a whole. */
+const foundLengthMax = 10_000;
+
 /** An invalid value may contain a secret, and the message may quote it. */
 function redacted(problem: ConfigurationProblem): ConfigurationProblem {
   const { found, message } = problem;
   if (found === undefined) return problem;
-  const shown = redactAll(found);
+  const shown = found.length > foundLengthMax ? redactedMarker : redactAll(found);
   return shown === found
     ? problem
     : { ...problem, found: shown, message: message.replaceAll(found, () => shown) };

@@ -151,7 +151,7 @@ export function redactQuoted(words: readonly string[], message: string): string 
 }
 
 function redactUrlsIn(words: readonly string[], message: string): string {
-  const urls = words.flatMap((word) => /[a-z][\w+.-]*:\/\/.*/is.exec(word) ?? []);
+  const urls = words.flatMap((word) => /[a-z][\w+.-]{0,30}:\/\/.*/is.exec(word) ?? []);
   return urls.reduce((text, url) => {
     // Match from the second slash of `://`, because a URL that was normalized as a file path has only one
     // slash left.

@@ -156,8 +156,8 @@ test('the help shows the flags that most people need, and all of them on request
   expect(few).toEqual(expect.arrayContaining(['driver', 'workers', 'duration', 'rate', 'help-all']));
   expect(few.length).toBeLessThan(20);
   expect(all).toEqual(expect.arrayContaining([...few, 'ring-size', 'concurrent-workers', 'verify']));
-  // A search has many runs, so it cannot write one history file.
-  const common = all.filter((flag) => flag !== 'history');
+  // A search has many runs, so it cannot write one history file or preview one run.
+  const common = all.filter((flag) => flag !== 'history' && flag !== 'dry-run');
   expect(await flagsIn('search', '--help-all')).toEqual(expect.arrayContaining([...common, 'slo']));
   const { stderr } = await runRkv(['bench', 'run', '--ring-sise', '8']);
   expect(stderr).toContain('Unknown flag: --ring-sise; did you mean --ring-size?');

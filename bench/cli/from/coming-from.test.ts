@@ -35,7 +35,7 @@ test('the documented placeholders are valid', () => {
   expect(placeholders.length).toBeGreaterThan(4);
   for (const some of placeholders)
     expect(
-      parseCommand(`GET ${some}`)
+      parseCommand(`SCAN ${some}`)
         .commands.flat(2)
         .filter((part) => typeof part === 'number'),
     ).toHaveLength(some.split(' ').length);

@@ -38,7 +38,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
         folder,
       );
       expect(code, stderr).toBe(0);
-      const rows = stdout.split('\n').filter((line) => /\d\.\d{3} /.test(line));
+      const rows = stdout.split('\n').filter((line) => /\d\.\d{3} {2}/.test(line));
       expect(rows.map((row) => row.split(/\s{2,}/)[0])).toEqual([
         'SET',
         'LPOP',
