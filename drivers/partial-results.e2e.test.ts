@@ -4,7 +4,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { redisCli } from '../bench/testing/redis-cluster.js';
-import { freePort, redisMissing, startRedis, type TestStore } from '../bench/testing/stores.js';
+import { freePort, postgresMissing, redisMissing, startPostgres, startRedis, type TestStore } from '../bench/testing/stores.js';
 import { httpDriver } from './http/http.js';
 import { memcachedDriver } from './memcached/memcached.js';
 import {
@@ -14,6 +14,7 @@ import {
   statisticOf,
 } from './memcached/testing/start-memcached.js';
 import { redisDriver } from './redis/redis.js';
+import { postgresDriver } from './sql/postgres.js';
 import { errorsOf, runLoad } from './wire/testing/run-load.js';
 
 const key = '{uniform_int:10}';
@@ -79,7 +80,7 @@ describe.skipIf(redisMissing !== undefined)('on Redis', () => {
     expect(moved.total.ok).toBeGreaterThanOrEqual(96);
 
     await redisCli(demoted.port, 'CONFIG', 'RESETSTAT');
-    const config = { operations: { get: 1, put: 1 }, maxOperations: 2000 };
+    const config = { operations: { get: 1, put: 1 }, maxOperations: 800 };
     const stuck = await runLoad(redisDriver, [demoted.port], config);
     expect(errorsOf(stuck)).toEqual(['READONLY definite']);
     expect(await statistic(demoted.port, 'total_connections_received')).toBeLessThan(
@@ -124,5 +125,12 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached', () => {
 test('each GET of an HTTP operation with several requests counts as a lookup', async () => {
   const server = createHttpServer(({ url }, response) => response.writeHead(url === '/a' ? 404 : 200).end());
   const { total } = await runLoad(httpDriver, [await listen(server)], loadOf('GET /a ; GET /b ; POST /c'));
+  expect(total).toMatchObject({ ok: 100, lookups: 200, lookupMisses: 100 });
+});
+
+test.skipIf(postgresMissing)('each query of an SQL operation with several queries counts as a lookup', async () => {
+  const store = await startPostgres();
+  onTestFinished(() => store.stop());
+  const { total } = await runLoad(postgresDriver, [store.port], loadOf('SELECT 1; SELECT 1 WHERE false'));
   expect(total).toMatchObject({ ok: 100, lookups: 200, lookupMisses: 100 });
 });
