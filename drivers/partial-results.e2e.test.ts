@@ -4,7 +4,14 @@ import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { redisCli } from '../bench/testing/redis-cluster.js';
-import { freePort, postgresMissing, redisMissing, startPostgres, startRedis, type TestStore } from '../bench/testing/stores.js';
+import {
+  freePort,
+  postgresMissing,
+  redisMissing,
+  startPostgres,
+  startRedis,
+  type TestStore,
+} from '../bench/testing/stores.js';
 import { httpDriver } from './http/http.js';
 import { memcachedDriver } from './memcached/memcached.js';
 import {
@@ -128,9 +135,12 @@ test('each GET of an HTTP operation with several requests counts as a lookup', a
   expect(total).toMatchObject({ ok: 100, lookups: 200, lookupMisses: 100 });
 });
 
-test.skipIf(postgresMissing)('each query of an SQL operation with several queries counts as a lookup', async () => {
-  const store = await startPostgres();
-  onTestFinished(() => store.stop());
-  const { total } = await runLoad(postgresDriver, [store.port], loadOf('SELECT 1; SELECT 1 WHERE false'));
-  expect(total).toMatchObject({ ok: 100, lookups: 200, lookupMisses: 100 });
-});
+test.skipIf(postgresMissing)(
+  'each query of an SQL operation with several queries counts as a lookup',
+  async () => {
+    const store = await startPostgres();
+    onTestFinished(() => store.stop());
+    const { total } = await runLoad(postgresDriver, [store.port], loadOf('SELECT 1; SELECT 1 WHERE false'));
+    expect(total).toMatchObject({ ok: 100, lookups: 200, lookupMisses: 100 });
+  },
+);

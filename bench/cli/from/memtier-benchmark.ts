@@ -8,7 +8,7 @@ import type { BenchConfigInput } from '../../config/schema.js';
 import { prepareRun } from '../../run/prepare-run.js';
 import { MemtierLoad, memtierLoadFlags } from './memtier-load.js';
 import { redisAccess, redisAccessFlags } from './redis-access.js';
-import { bare, type FlagTable, GivenFlags, valued } from './tool-flags.js';
+import { type FlagTable, GivenFlags, valued } from './tool-flags.js';
 import {
   pipelined,
   seedAdvice,
@@ -81,20 +81,10 @@ const refusedFlags = {
     takes: 'value',
     refused: 'rkv keeps its connections open; remove the flag',
   },
-  multiGet: {
-    names: ['--multi-key-get'],
-    takes: 'value',
-    refused: 'not supported; use a command such as --command "MGET __key__ __key__ __key__"',
-  },
   offset: {
     names: ['--data-offset'],
     takes: 'value',
     refused: 'not supported; use a command such as --command "SETRANGE __key__ 100 __data__"',
-  },
-  wait: {
-    names: ['--wait-ratio', '--num-slaves', '--wait-timeout'],
-    takes: 'value',
-    refused: 'not supported; use a command such as --command "WAIT 1 100"',
   },
   imported: {
     names: ['--data-import', '--monitor-input', '--monitor-pattern'],
@@ -105,14 +95,10 @@ const refusedFlags = {
     names: ['--data-verify', '--verify-only', '--generate-keys', '--no-expiry'],
     refused: 'not supported; remove the flag, and add -- --verify to check every read',
   },
-  scan: {
-    names: ['--scan-incremental-iteration'],
-    refused: 'rkv does not follow cursors; remove the flag to send each SCAN as written',
-  },
   scans: {
     names: ['--scan-incremental-max-iterations'],
     takes: 'value',
-    refused: 'rkv does not follow cursors; remove the flag',
+    refused: 'rkv follows each cursor to its end; remove the flag',
   },
 } as const satisfies FlagTable;
 
@@ -124,9 +110,7 @@ const flags = {
   database: valued('--select-db'),
   clients: valued('-c', '--clients'),
   threads: valued('-t', '--threads'),
-  pipeline: valued('--pipeline'),
   rate: valued('--rate-limiting'),
-  clusterMode: bare('--cluster-mode'),
   ...memtierLoadFlags,
   ...ignoredFlags,
   ...refusedFlags,

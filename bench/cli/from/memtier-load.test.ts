@@ -15,7 +15,7 @@ const seeded = { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 100) };
 async function requestsOf(line: string, commands: string[] = [], overrides: BenchConfigInput = {}) {
   const words = ['-t1', '-c1', '--key-prefix=', ...commands, ...line.split(' ')];
   const { config } = await memtierBenchmarkTool.translate(words, overrides);
-  const plan = resolveBenchPlan((await builtInDriver('redis'))!, config, overrides);
+  const plan = resolveBenchPlan((await builtInDriver(String(config.driver)))!, config, overrides);
   const workerIds = Array.from({ length: plan.concurrentWorkers }, (_, index) => index + 1);
   const workload = new Workload({ ...plan, driver: { name: 'redis' }, thread: 0, workerIds });
   const slots = [workload.keys, workload.values, ...(workload.fields?.slots ?? [])];
@@ -56,6 +56,35 @@ test('-n allkeys with a command is one request short, and each __key__ advances 
     command('ZADD z __key__ m__key__', 'P'),
   );
   expect(requests).toEqual(['ZADD z 1 m2', 'ZADD z 3 m4', 'ZADD z 5 m1', 'ZADD z 2 m3']);
+});
+
+test('--multi-key-get splits the GETs of a round, and each key advances the counter', async () => {
+  const line = '-P memcache_text -n4 --key-maximum=9 --multi-key-get=2';
+  expect(await requestsOf(`${line} --ratio=1:4 --key-pattern=S:S`)).toEqual([
+    'put 0',
+    'get 0 1',
+    'get 2 3',
+    'put 1',
+  ]);
+  const sizes = (await requestsOf(`${line} --ratio=0:5`)).map((request) => request.split(' ').length - 1);
+  expect(sizes).toEqual([2, 2, 1, 2]);
+});
+
+test('--wait-ratio=3:2 starts with a WAIT, and sends one after every second SET', async () => {
+  const line = '--wait-ratio=3:2 --num-slaves=1-1 --key-pattern=S:S';
+  expect(await requestsOf(`${line} -n4 --ratio=1:0`)).toEqual(['WAIT 1 0', 'put 0', 'put 1', 'WAIT 1 0']);
+  const mixed = await requestsOf(`${line} -n400 --ratio=2:1 --wait-timeout=100-160`);
+  expect(mixed.slice(0, 4).map((request) => request.split(' ')[0])).toEqual(['put', 'put', 'WAIT', 'get']);
+  const timeouts = mixed.filter((one) => one.startsWith('WAIT')).map((one) => Number(one.split(' ')[2]));
+  expect(timeouts.filter((ms) => ms < 100 || ms > 160)).toEqual([]);
+  // About 68% of a normal distribution are within one deviation, which is a sixth of the range.
+  expect(timeouts.filter((ms) => ms >= 120 && ms < 140).length).toBeGreaterThan(55);
+});
+
+test('--scan-incremental-iteration follows the cursor', async () => {
+  const words = ['--command=SCAN 0 COUNT 10', '--scan-incremental-iteration'];
+  const { config } = await memtierBenchmarkTool.translate(words);
+  expect(config.operations).toMatchObject([{ command: ['SCAN', '{cursor}', 'COUNT', '10'] }]);
 });
 
 test('only the first command decides whether clients divide the keys', async () => {

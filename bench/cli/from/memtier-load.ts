@@ -3,11 +3,12 @@
 import type { BenchConfigInput } from '../../config/schema.js';
 import { describeSpec, type GeneratorSpec } from '../../workload/generators/index.js';
 import { literalBytes, literalText, splitQuoted } from './command-text.js';
+import { memtierRequestFlags, type Request, rangeOf, reshapeRequests } from './memtier-requests.js';
 import { bare, type FlagTable, type GivenFlags, valued } from './tool-flags.js';
 import { overridesLength } from './translation.js';
 
 export const memtierLoadFlags = {
-  protocol: valued('-P', '--protocol'),
+  ...memtierRequestFlags,
   requests: valued('-n', '--requests'),
   seconds: valued('--test-time'),
   ratio: valued('--ratio'),
@@ -31,18 +32,6 @@ export const memtierLoadFlags = {
 } as const satisfies FlagTable;
 
 type Given = GivenFlags<typeof memtierLoadFlags>;
-
-/**
- * One kind of request. Each client sends `weight` such requests in a row, and then moves on to the next kind.
- */
-interface Request {
-  readonly name: string;
-  readonly weight: number;
-  /** memtier_benchmark's key pattern: R (random), G (Gaussian), Z (Zipf), S (sequential) or P (parallel). */
-  readonly pattern: string;
-  /** The words of a `--command` as Latin-1 strings. Omitted for the built-in SET and GET. */
-  readonly words?: readonly string[];
-}
 
 interface Clients {
   readonly clients: number;
@@ -74,7 +63,7 @@ export class MemtierLoad {
     // In memtier_benchmark, only the first request's pattern decides whether the key range is divided among
     // the clients (P) or not (S). That choice then applies to every request with pattern S or P.
     const sequential = requests[0]?.pattern === 'P' ? 'P' : 'S';
-    const sent = requests.filter(({ weight }) => weight > 0);
+    const sent = reshapeRequests(given, requests).filter(({ weight }) => weight > 0);
     this.#requests = sent.map((request) => ({
       ...request,
       weight: sent.length === 1 ? 1 : request.weight,
@@ -137,7 +126,9 @@ export class MemtierLoad {
   /** Each `__key__` and `__data__` gets its own key or value. Only the first `__key__` of a word is replaced. */
   #command(request: Request, words: readonly string[]): string[] {
     let [keys, values] = [0, 0];
-    return words.map((word) => {
+    return words.map((word, position) => {
+      const placeholder = request.placeholders?.[position];
+      if (placeholder !== undefined) return placeholder;
       const at = word.indexOf('__key__');
       if (at >= 0) {
         const [before, after] = [word.slice(0, at), word.slice(at + '__key__'.length)].map(literalBytes);
@@ -293,12 +284,4 @@ function valuesOf(given: Given): string {
     'With --data-size-list, random values are slices of one 1 MiB pool, so they compress across values.',
   );
   return `histogram_bin:${list}`;
-}
-
-function rangeOf(given: Given, name: 'expiry' | 'sizeRange', unit: string): [number, number] | undefined {
-  const text = given.text(name);
-  const [, from, to] = /^(\d+)-(\d+)$/.exec(text ?? '') ?? [];
-  if (from !== undefined) return [Math.min(Number(from), Number(to)), Math.max(Number(from), Number(to))];
-  if (text !== undefined) given.refuse(name, `"${text}" is not FROM-TO in ${unit}`);
-  return undefined;
 }

@@ -69,12 +69,13 @@ describe.skipIf(opensslMissing)('a driver with routes', { timeout: 120_000 }, ()
   test.for([
     ['redis', stores.redisMissing, stores.startRedis, false],
     ['http', undefined, startHttp, true],
+    ['etcd', etcdMissing, stores.startEtcd, false],
     ['etcd', etcdMissing, stores.startEtcd, true],
     ['dynamodb', undefined, stores.startDynalite, true],
   ] as const)('%s', async ([name, missing, start, isHttp], { skip }) => {
     skip(missing !== undefined);
     const { port: route, seen } = await withTls(await started(start()));
-    const port = await checkRoutes(name, route);
+    const port = await checkRoutes(name, route, name === 'etcd' && isHttp ? { transport: 'gateway' } : {});
     expect(seen.names).toContain('localhost');
     const hosts = new Set(seen.text.toLowerCase().match(/(?<=\r\nhost: )\S+/g));
     expect([...hosts]).toEqual(isHttp ? [`localhost:${port}`, `127.0.0.2:${port}`] : []);
