@@ -15,9 +15,11 @@ interface PollingPacerOptions {
 /** An idle thread returns to its event loop this often, for messages and timers. */
 const spinUsMax = 1000;
 
-const spinCell = new Int32Array(1);
-/** About a microsecond of work. */
-const spinRounds = 2000;
+/** Between two clock readings, an idle thread works for about a third of the remaining time or of this limit. */
+const unwatchedUsMax = 20;
+/** A round of `idle` takes one or two nanoseconds. */
+const roundsPerUs = 200;
+const idleCell = new Int32Array(1);
 
 export class PollingPacer {
   readonly #options: PollingPacerOptions;
@@ -74,14 +76,18 @@ export class PollingPacer {
 
   /**
    * Event loop turns and clock readings both allocate, and every garbage collection delays an operation. The
-   * thread therefore waits here, and reads the clock at full speed only for the last few microseconds.
+   * thread therefore waits here, and reads the clock more often as the deadline approaches.
    */
   #spin(fromUs: number, untilUs: number): number {
     let nowUs = fromUs;
     while (nowUs < untilUs) {
-      if (untilUs - nowUs > 5) for (let round = 0; round < spinRounds; round++) spinCell[0]! ^= round;
+      idle((roundsPerUs * Math.min(untilUs - nowUs + 0.5, unwatchedUsMax)) | 0);
       nowUs = this.#options.nowUs();
     }
     return nowUs;
   }
+}
+
+function idle(rounds: number): void {
+  for (let round = 0; round < rounds; round++) idleCell[0]! ^= round;
 }

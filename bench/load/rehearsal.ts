@@ -3,7 +3,7 @@
 import { nullDriver } from '../../drivers/null.js';
 import type { Driver } from '../config/driver.js';
 import { LoadClock, monotonicUs } from './load-loop.js';
-import type { LoadPlan } from './load-plan.js';
+import { type LoadPlan, plannedMs } from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
 
 /** One no-op driver for `TicketedLoop` and one for `PromiseLoop`. */
@@ -12,16 +12,37 @@ const noOpDrivers = {
   plain: { name: 'null', open: () => ({ run: async () => ({ kind: 'ok' }) }) } satisfies Driver,
 };
 
+type RehearsalParts = Pick<LoadParts, 'plan' | 'driver' | 'line' | 'ownsThread' | 'probe'>;
+
+interface Round {
+  rate: number;
+  durationMs: number;
+}
+
+const compilingRound: Round = { rate: 10_000, durationMs: 30 };
+/**
+ * V8's optimizing compiler needs a few hundred milliseconds of CPU time for the load loop. Next to a polling
+ * thread, it takes them from the store. This round gets much of that work done before the run.
+ */
+const optimizingRound: Round = { rate: 60_000, durationMs: 300 };
+/** A shorter run is only a trial, for which a quick start matters more. */
+const optimizedMsMin = 3000;
+
 /** `parts` are the same as for the real load. */
-export async function rehearse(
-  parts: Pick<LoadParts, 'plan' | 'driver' | 'line' | 'ownsThread' | 'probe'>,
-): Promise<void> {
+export async function rehearse(parts: RehearsalParts): Promise<void> {
+  const { plan, line } = parts;
+  // The first round also shows V8 that a loop has several instances, so it does not optimize for only one.
+  await runRound(parts, compilingRound);
+  if (line === undefined && plannedMs(plan) >= optimizedMsMin) await runRound(parts, optimizingRound);
+}
+
+async function runRound(parts: RehearsalParts, round: Round): Promise<void> {
   const clock = new LoadClock();
   let load: OpenLoad | undefined;
   await new Promise<void>((resolve, reject) => {
     openLoad({
       ...parts,
-      plan: rehearsalOf(parts.plan),
+      plan: rehearsalOf(parts.plan, round),
       driver: parts.driver.openTicketed === undefined ? noOpDrivers.plain : noOpDrivers.ticketed,
       clock,
       post: () => {},
@@ -36,21 +57,21 @@ export async function rehearse(
 }
 
 /**
- * Returns a short single-worker plan with the same operations, which touches no files and calls no user
+ * Returns a short plan with the same operations, which touches no files and calls no user
  * functions.
  */
-function rehearsalOf(plan: LoadPlan): LoadPlan {
+function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
   return {
     ...plan,
-    workerIds: [1],
-    concurrentWorkers: 1,
+    workerIds: [1, 2, 3, 4],
+    concurrentWorkers: 4,
     threads: 1,
     thread: 0,
     mode: {
       kind: 'rate',
       schedule: {
-        profile: { lead: [], spans: [{ kind: 'hold', seconds: 1, rate: 10_000 }], repeats: true },
-        arrival: 'poisson',
+        profile: { lead: [], spans: [{ kind: 'hold', seconds: 1, rate }], repeats: true },
+        arrival: plan.mode.kind === 'rate' ? plan.mode.schedule.arrival : 'poisson',
         per: plan.mode.kind === 'rate' ? plan.mode.schedule.per : 'run',
         atLimit: 'queue',
         lateAfterMs: 0,
@@ -61,7 +82,7 @@ function rehearsalOf(plan: LoadPlan): LoadPlan {
     valueGenerator: ['fixed_bin', 100],
     valueGeneratorSourceSize: 1024,
     sequentialIntStateDir: undefined,
-    durationMs: 30,
+    durationMs,
     warmUpMs: 0,
     coolDownMs: 0,
     operationsMax: Number.POSITIVE_INFINITY,
