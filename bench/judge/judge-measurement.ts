@@ -15,6 +15,8 @@ const machineBusyShare = 0.95;
  * most this share of the CPU.
  */
 const othersShareMax = 0.1;
+/** A full machine is no problem while hardly anything waits for a core, as with rkv on one and the store on the other. */
+const waitingShareMax = 0.25;
 /** The maximum share of CPU time lost to steal time or container throttling. */
 const stolenShareMax = 0.05;
 
@@ -30,8 +32,12 @@ export function disturbedFlaws({ machineLoad, agents }: VerdictInput): Flaw[] {
       ),
     );
   if (machineLoad === undefined || agents.length > 0) return flaws;
-  const { cpuShare, othersShare, stolenShare, throttledShare } = machineLoad;
-  if (cpuShare > machineBusyShare && (othersShare ?? 0) > othersShareMax)
+  const { cpuShare, othersShare, stolenShare, throttledShare, waitingShare } = machineLoad;
+  if (
+    cpuShare > machineBusyShare &&
+    (othersShare ?? 0) > othersShareMax &&
+    (waitingShare ?? 1) > waitingShareMax
+  )
     flaws.push(
       starved(`CPU usage was ${percent(cpuShare)}, so throughput is understated`, otherMachine, othersShare!),
     );

@@ -1,6 +1,7 @@
 // Plants problems in simulated runs with autocorrelated noise, and counts how often the verdict finds each of
 // them, and how often it objects to a healthy run. Set RUNS for a longer simulation that prints the shares.
 import { describe, expect, test } from 'vitest';
+import { FineSample } from '../statistics/fine-series.js';
 import { Xoshiro128 } from '../statistics/random/index.js';
 import { steadyStateOf } from '../statistics/steady-state.js';
 import { type RunModel, simulatedRun } from '../statistics/testing/simulated-run.js';
@@ -88,4 +89,20 @@ test('a run that is too short or whose rate varies is not tested', () => {
     simulatedRun(new Xoshiro128([1, 2, 3]), { loop: 'open', seconds, noise: 0, correlation: 0 });
   expect(steadyStateOf({ ...run(2), isConstant: true }).notTested).toMatch(/needs 3 s/);
   expect(steadyStateOf({ ...run(5), isConstant: false }).notTested).toMatch(/not constant/);
+});
+
+/** Thousands of operations per second in each 200 ms of closed loops on a healthy Redis, on a virtual machine. */
+test.each([
+  '65 213 254 287 259 232 264 279 284 236 229 237 242 234 236 232 226 223 233 222 223 257 265 335 303',
+  '9 16 21 21 20 18 22 24 25 19 17 23 24 26 24 25 26 25 21 20 29 29 29 28 27',
+  '14 23 26 38 37 36 47 48 49 48 46 47 41 44 40 40 42 41 42 48 48 48 49 51 51',
+  '75 194 209 197 202 224 238 231 237 228 212 218 207 230 244 223 231 259 272 249 227 235 269 267 267',
+])('a real run that starts slowly and wanders is VALID (%#)', (rates) => {
+  const samples = rates.split(' ').flatMap((rate) => {
+    const sample = Object.assign(new FineSample(), { count: 100 * Number(rate) });
+    sample.buckets[40] = sample.count;
+    return [sample, sample];
+  });
+  const steadyState = steadyStateOf({ samples, sampleSeconds: 0.1, isConstant: true });
+  expect(verdictOf({ ...good, steadyState }).reasons).toEqual([]);
 });

@@ -386,6 +386,10 @@ describe('the verdict', () => {
       'a load that is planned to vary has no steady state',
       { isSteadyLoad: false, steadyState: { ...good.steadyState, notTested: 'the rate was not constant' } },
     ],
+    [
+      'rkv and a local store have one core each',
+      { machineLoad: { ...good.machineLoad!, othersShare: 0.5, waitingShare: 0.1 } },
+    ],
     ['the run and its own servers fill the machine', { machineCpuShare: 1 }],
     [
       'every operation ran, and some were not counted',

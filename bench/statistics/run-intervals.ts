@@ -11,8 +11,12 @@ const confidence = 0.95;
 const waves = 3;
 /** A run cannot tell a longer memory than this from a trend, which the verdict reports. */
 const correlationMax = 0.95;
+/** A mean varies less than a single sample does, which caps the margin where the scaling overshoots. */
+const deviationsMax = 2;
 /** Variation within one bucket of a sample is invisible, so a percentile's margin is at least half a bucket. */
 const resolution = 0.015;
+/** Slow periods that a run missed would also have stretched its tail. This value was chosen by simulation. */
+const tailExponent = 1.3;
 
 interface IntervalInput {
   /** Samples of equal length. */
@@ -32,11 +36,11 @@ export function runIntervals({ samples, opsPerSecond, latencies }: IntervalInput
   const statistics = latencyStatistics(latencies)!;
   // A slow period shifts all latencies, but a run sees too little of its tail to show that there.
   const shift = Math.exp(meanMargin(samples.flatMap((sample) => sample.meanLogarithm() ?? [])));
-  const factor = Math.max(shift, 1 + resolution);
   for (const name of ['p50', 'p95', 'p99'] as const) {
     if (!isSupported(name, latencies.count)) continue;
     const { low, high } = quantileInterval(percentileShares[name], samples, latencies);
     const valueMs = statistics[name];
+    const factor = Math.max(shift ** (name === 'p50' ? 1 : tailExponent), 1 + resolution);
     intervals[`${name}Ms`] = { low: Math.min(low, valueMs / factor), high: Math.max(high, valueMs * factor) };
   }
   return intervals;
@@ -85,7 +89,8 @@ function meanMargin(values: readonly number[]): number {
     const attenuation = (1 - phi) ** 2 / (1 + phi ** 2 - 2 * phi * Math.cos(frequency));
     return (2 * wave ** 2) / length / attenuation;
   });
-  return studentQuantile((1 + confidence) / 2, waves) * Math.sqrt(mean(squares) / length);
+  const margin = studentQuantile((1 + confidence) / 2, waves) * Math.sqrt(mean(squares) / length);
+  return Math.min(margin, deviationsMax * Math.sqrt(mean(deviations.map((value) => value ** 2))));
 }
 
 /** Returns the lag-1 autocorrelation of deviations from a mean, corrected for its bias and at least zero. */

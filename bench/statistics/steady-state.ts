@@ -8,7 +8,7 @@ import { autocorrelation } from './run-intervals.js';
 import { mannKendall, mean } from './significance.js';
 
 const steadyStateTest = 'Mann-Kendall trend test with the Theil-Sen slope';
-const significance = 0.01;
+const significance = 0.02;
 
 /** The smallest changes that matter, relative to the usual level. */
 const limits = {
@@ -17,6 +17,14 @@ const limits = {
   medianResponseTime: { trendMin: 0.5, changeMin: 0.5, effectMin: 0.25, absoluteMin: 0.1, isGeometric: true },
   machine: { trendMin: 0.05, absoluteMin: 0 },
 };
+/**
+ * The speed of a virtual machine wanders by a fifth within seconds, which a short run cannot tell from a trend.
+ * The limit for throughput is therefore 25% up to 10 s, and falls to its usual value at 25 s.
+ */
+const wanderMax = 0.25;
+const wanderSeconds = 2.5;
+/** Every run starts slowly while code is compiled. That is a step if it matters, but never a trend. */
+const startUpSeconds = 0.6;
 /** A shorter run cannot show whether a change lasts. */
 export const steadySecondsMin = 3;
 /** Samples are merged into at most this many windows, which reduces their noise and autocorrelation. */
@@ -55,10 +63,13 @@ export function steadyStateOf({
     machine.length < machineReadingsMin
       ? []
       : inGroups(machine, Math.min(windowsMax, machine.length)).map(mean);
+  const settled = Math.round((windows.length * startUpSeconds) / seconds);
+  const trendMin = Math.max(limits.throughput.trendMin, Math.min(wanderMax, wanderSeconds / seconds));
   return {
     ...base,
-    throughput: trendOf(rates, limits.throughput),
-    medianResponseTime: medians.length === 0 ? null : trendOf(medians, limits.medianResponseTime),
+    throughput: trendOf(rates.slice(settled), { ...limits.throughput, trendMin }),
+    medianResponseTime:
+      medians.length === 0 ? null : trendOf(medians.slice(settled), limits.medianResponseTime),
     machine: capacities.length === 0 ? null : trendOf(capacities, limits.machine),
     stretch:
       stretchOf('throughput', rates, { seconds, capacities }) ??
