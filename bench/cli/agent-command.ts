@@ -4,6 +4,7 @@
 import { once } from 'node:events';
 import { hostname } from 'node:os';
 import type { CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { redactNatsUrls } from '../../platform/redact.js';
 import { Agent, connectNats, leaveNats, natsUrl, untilDisconnected } from '../load/agents/index.js';
 import { untilInterrupted } from '../run/interruption.js';
@@ -11,6 +12,7 @@ import { untilInterrupted } from '../run/interruption.js';
 interface AgentArguments {
   nats?: string | undefined;
   name: string;
+  once: boolean;
 }
 
 export const agentCommand: CommandModule<object, AgentArguments> = {
@@ -31,6 +33,11 @@ export const agentCommand: CommandModule<object, AgentArguments> = {
         defaultDescription: 'host name',
         describe: 'Name of this agent in reports',
       })
+      .option('once', {
+        type: 'boolean',
+        default: false,
+        describe: 'Exit after one run, as a batch job must',
+      })
       .example('$0 agent --nats nats://10.0.0.1:4222', 'Run this on each load generator')
       .example(
         '$0 bench run --agents 3 --nats nats://10.0.0.1:4222 --driver redis --endpoint 10.0.0.9:6379',
@@ -42,14 +49,24 @@ export const agentCommand: CommandModule<object, AgentArguments> = {
   handler: serve,
 };
 
-async function serve({ nats, name }: AgentArguments): Promise<void> {
+async function serve({ nats, name, once: exitsAfterRun }: AgentArguments): Promise<void> {
   const url = natsUrl(nats);
   const note = (line: string): void => console.log(line);
   const connection = await connectNats({ url, name: `rkv agent ${name}`, note });
-  const agent = new Agent({ connection, name, folder: process.cwd(), note });
+  const served = new AbortController();
+  const onRunEnd = (lost: string | undefined): void => {
+    if (!exitsAfterRun) return;
+    if (lost !== undefined) process.exitCode = ExitCode.incomplete;
+    served.abort();
+  };
+  const agent = new Agent({ connection, name, folder: process.cwd(), note, onRunEnd });
   note(`Agent ${name} is waiting for runs at ${redactNatsUrls(url)}; stop it with Ctrl-C.`);
   await untilInterrupted(async (signal) => {
-    await Promise.race([once(signal, 'abort'), untilDisconnected(connection, url)]);
+    await Promise.race([
+      once(signal, 'abort'),
+      once(served.signal, 'abort'),
+      untilDisconnected(connection, url),
+    ]);
     await agent.leave();
     await leaveNats(connection);
   });

@@ -27,6 +27,8 @@ interface AgentOptions {
   /** Runs may only use modules and files under this folder. */
   folder: string;
   note(line: string): void;
+  /** Called after each run. `lost` gives the reason if the run was abandoned. */
+  onRunEnd?(lost: string | undefined): void;
 }
 
 const newId = customAlphabet('0123456789abcdefghijklmnopqrstuvwxyz', 12);
@@ -80,6 +82,7 @@ export class Agent {
           note(lost === undefined ? 'The run has ended.' : `The run was abandoned: ${lost}.`);
           this.#run = undefined;
           this.#card.worksFor = null;
+          this.#options.onRunEnd?.(lost);
         },
       });
     }
