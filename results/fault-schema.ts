@@ -5,9 +5,9 @@ import * as z from 'zod';
 export const annotationSchema = z.object({
   /**
    * `starting` is the time until restarted servers are ready. `recovery` lasts from the end of a fault until
-   * the load has recovered.
+   * the load has recovered. `group` is the time of a client group that runs for a part of the run.
    */
-  kind: z.enum(['fault', 'starting', 'recovery', 'warm-up', 'cool-down']),
+  kind: z.enum(['fault', 'starting', 'recovery', 'warm-up', 'cool-down', 'group']),
   label: z.string(),
   fromSeconds: z.number(),
   toSeconds: z.number(),

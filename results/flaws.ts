@@ -32,7 +32,7 @@ export const flawSchema = z.object({
   /** What is wrong, starting in lower case, and what to do about it. Neither has a final period. */
   problem: z.string(),
   advice: z.string(),
-  /** If set, only the metrics of this operation and those of the whole run are affected. */
+  /** If set, only the metrics of this operation or client group and those of the whole run are affected. */
   operation: z.string().optional(),
   effects: z.array(effectSchema),
 });

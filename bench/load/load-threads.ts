@@ -22,6 +22,7 @@ import {
 import { openWorker } from './load-worker.js';
 import { type TimerLine, timerThread } from './precise-timer.js';
 import { ResourceProbe, type ResourceProbeOptions, type ResourceTotals } from './resource-probe.js';
+import { threadPlans } from './thread-plans.js';
 
 /** Runs load threads, either on this machine or on remote ones. */
 export interface LoadHost {
@@ -55,7 +56,7 @@ export interface LoadThread {
 
 interface LoadThreadsEvents {
   onWindow(thread: number, window: WindowReport): void;
-  onSamples(samples: Float64Array): void;
+  onSamples(samples: Float64Array, thread: number): void;
   /** Called only in recorded runs. */
   onTrace?(thread: number, chunk: RecordedChunk): void;
   /** Called only in verified runs. */
@@ -90,12 +91,9 @@ export class LoadThreads {
     this.count = plan.threads;
     this.#host = host;
     this.#events = events;
-    this.#threads = assignWorkers(plan.concurrentWorkers, plan.threads).map((workerIds, thread) =>
+    this.#threads = threadPlans(plan, driver).map((own, thread) =>
       host.openThread({
-        ...loadPlanOf(plan),
-        driver,
-        workerIds,
-        thread,
+        ...own,
         ...(audit === undefined
           ? {}
           : { audit: { ...audit, keys: shareOfKeys(audit.keys, thread, plan.threads) } }),
@@ -156,7 +154,7 @@ export class LoadThreads {
     return new Promise((resolve, reject) => {
       one.on('message', (message: FromLoadThread) => {
         if (message.kind === 'window') this.#events.onWindow(thread, message);
-        else if (message.kind === 'samples') this.#events.onSamples(message.samples);
+        else if (message.kind === 'samples') this.#events.onSamples(message.samples, thread);
         else if (message.kind === 'trace') this.#events.onTrace?.(thread, message);
         else if (message.kind === 'operations') this.#events.onOperations?.(message);
         else if (message.kind === 'finished') {
@@ -179,32 +177,6 @@ function shareOfKeys(keys: AuditPlan['keys'], thread: number, threads: number): 
     : (keys as readonly Uint8Array[]).filter(isShared);
 }
 
-/** Assigns worker IDs to threads round-robin. */
-function assignWorkers(workers: number, threads: number): number[][] {
-  const lists = Array.from({ length: threads }, (): number[] => []);
-  for (let id = 1; id <= workers; id++) lists[(id - 1) % threads]!.push(id);
-  return lists;
-}
-
-function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 'thread'> {
-  const {
-    driver: _name,
-    testDir: _testDir,
-    cluster,
-    agents,
-    thresholds: _thresholds,
-    faults,
-    ...shared
-  } = plan;
-  const isBundled = cluster !== undefined;
-  // The live page can inject a fault into a store that rkv started at any time.
-  const countsSlices = isBundled || plan.store?.launch !== undefined || faults.length > 0;
-  const launch = plan.store?.launch;
-  const startedServers = cluster?.nodes ?? launch?.cluster?.nodes ?? (launch === undefined ? 0 : 1);
-  const machine = { loadThreads: plan.threads / (agents?.count ?? 1), startedServers };
-  return { ...shared, isBundled, countsSlices, machine };
-}
-
 export const localHost = hostOf((plan, line) =>
   'object' in plan.driver ? openInThisThread(plan, line) : openWorker(plan, line),
 );
@@ -217,7 +189,8 @@ export function hostOf(open: (plan: LoadPlan, line: TimerLine | undefined) => Lo
       const line = needsTimerThread(plan) ? timerThread.open() : undefined;
       const thread = open(plan, line);
       if (line !== undefined) thread.once('exit', () => timerThread.close(line));
-      if (isSlowLoad(plan))
+      // V8's setting applies to the whole process, and so to the other groups too.
+      if (plan.machine?.hasFastLoad === undefined ? isSlowLoad(plan) : !plan.machine.hasFastLoad)
         thread.on('message', ({ kind }) => {
           // Wait until the thread is ready, because preparing a load needs the optimizing compiler.
           if (kind === 'ready') thread.once('exit', compileLate());

@@ -1,5 +1,6 @@
 // The checks of a plan that need no store. `run`, `run --dry-run` and `check` share them, so that they reject the same
 // configurations.
+
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { reasonOf } from '../../platform/rkv-error.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -11,6 +12,7 @@ import { busyWorkers } from '../load/unmeasured-load.js';
 import { Workload } from '../load/workload.js';
 import { checkWorkload, type PreparedRun } from './prepare-run.js';
 import { RunFiles } from './run-files.js';
+import { dataParts } from './store-data/run-data.js';
 
 type CheckedRun = Pick<PreparedRun, 'plan' | 'found'>;
 
@@ -22,6 +24,13 @@ export async function checkRun(run: CheckedRun): Promise<string> {
 
 /** Like `checkRun`, without the check of the results folder. */
 export async function checkLoad({ plan, found: { driver } }: CheckedRun): Promise<string> {
+  const digests = {};
+  for (const part of dataParts(plan, driver)) Object.assign(digests, await checkPart(part.plan, driver));
+  return workloadHash(plan, digests);
+}
+
+/** Resolves with the digests of the files that the plan reads. */
+async function checkPart(plan: BenchPlan, driver: Driver): Promise<Readonly<Record<string, string>>> {
   const digests = await checkWorkload(plan);
   const { setup, preload, teardown } = plan;
   const sending = (commands: readonly PlannedCommand[], concurrentWorkers: number): BenchPlan => ({
@@ -37,7 +46,7 @@ export async function checkLoad({ plan, found: { driver } }: CheckedRun): Promis
   if (setup?.length) await askDriver(driver, sending(setup, 1), 'setup');
   if (preload?.command) await askDriver(driver, sending([preload.command], busyWorkers(plan)), 'preload');
   if (teardown?.length) await askDriver(driver, sending(teardown, 1), 'teardown');
-  return workloadHash(plan, digests);
+  return digests;
 }
 
 async function askDriver(driver: Driver, plan: BenchPlan, path: string): Promise<void> {

@@ -3,9 +3,10 @@
 
 import { SlicedWork, type Steps } from '../../platform/sliced-work.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { asideNames, groupsOf, hasServiceTimes } from '../config/client-groups.js';
 import { SliceTimeline } from '../faults/index.js';
-import { plannedMs, type ThreadReport, type WindowReport } from '../load/load-plan.js';
-import { BusyShares, LoopDelays, measuredShare } from '../load/resource-probe.js';
+import { plannedMs, type WindowReport } from '../load/load-plan.js';
+import { measuredShare } from '../load/resource-probe.js';
 import type { RunWatch } from '../report/live/run-watch.js';
 import { type LiveSinks, windowFigures } from '../report/sinks/index.js';
 import {
@@ -14,52 +15,26 @@ import {
   type LiveState,
   type LiveWindow,
 } from '../report/terminal/live-block.js';
-import { FineSeries, LatencyHistogram, latencyStatistics, type SilenceWatch } from '../statistics/index.js';
-import { CollectedWindow, limitedShare, type MergedWindow, WindowMerger } from './collected-window.js';
+import { LatencyHistogram, latencyStatistics } from '../statistics/index.js';
+import { CollectedWindow, type MergedWindow, WindowMerger } from './collected-window.js';
+import { GroupTally } from './group-tally.js';
+import { LoadTally } from './load-tally.js';
 import type { RunFiles } from './run-files.js';
 import { RunTotals } from './run-totals.js';
-import { SuccessWatch } from './success-watch.js';
 
 type LiveFigures = Pick<LiveState, 'opsPerSecond' | 'operations' | 'schedule'>;
 
-/** Delays of the load threads in the measured phase. */
-interface GeneratorHealth extends Pick<ThreadReport, 'gcPauses' | 'gcMs' | 'gcMaxMs'> {
-  loopDelays: LoopDelays;
-  /**
-   * Time in the measured phase during which a due operation waited for a worker, averaged over the threads.
-   */
-  limitedMs: number;
-  /** Operations that were due and had not started when the measured phase ended. */
-  backlog: number;
-  busyShares: BusyShares;
-}
-
-export class RunCollector {
-  readonly totals: RunTotals;
-  /** Samples of the measured phase until the first fault, after which the load is not expected to be steady. */
-  readonly series: FineSeries;
-  readonly silences: SilenceWatch;
+export class RunCollector extends LoadTally {
+  /** Empty in a run without groups, which is its own only group. */
+  readonly groups: readonly GroupTally[];
   /** Fine-grained counts for measuring faults. Empty in a run without faults. */
   readonly timeline = new SliceTimeline();
-  readonly health: GeneratorHealth = {
-    loopDelays: new LoopDelays(),
-    gcPauses: 0,
-    gcMs: 0,
-    gcMaxMs: 0,
-    limitedMs: 0,
-    backlog: 0,
-    busyShares: new BusyShares(),
-  };
-  /** The end of the last complete window, in milliseconds since the start. */
-  endMs = 0;
-  readonly #plan: BenchPlan;
   readonly #names: readonly string[];
   readonly #merger: WindowMerger;
   readonly #window: CollectedWindow;
   readonly #files: RunFiles;
   readonly #sinks: LiveSinks | undefined;
   readonly #watcher: RunWatch | undefined;
-  readonly #successes: SuccessWatch;
   readonly #spread = new LatencySpread();
   readonly #work = new SlicedWork();
   #live: LiveFigures;
@@ -67,21 +42,14 @@ export class RunCollector {
   #startedMs = 0;
 
   constructor(plan: BenchPlan, files: RunFiles, sinks?: LiveSinks, watch?: RunWatch) {
+    const names = plan.operations.map(({ name }) => name);
+    super(plan, new RunTotals(names, hasServiceTimes(plan), asideNames(plan)));
+    this.groups = plan.groups ? groupsOf(plan).map((group, _, all) => new GroupTally(group, all, plan)) : [];
     this.#watcher = watch;
-    this.#plan = plan;
     this.#files = files;
     this.#sinks = sinks?.isEmpty === false ? sinks : undefined;
-    const names = plan.operations.map(({ name }) => name);
     this.#names = names;
     const isOpen = plan.mode.kind === 'rate';
-    this.totals = new RunTotals(names, isOpen || plan.retries.max > 0);
-    const steadyToMs = Math.min(
-      plan.warmUpMs + plan.durationMs,
-      ...plan.faults.slice(0, 1).map(({ atMs }) => atMs),
-    );
-    this.series = new FineSeries({ fromMs: plan.warmUpMs, toMs: steadyToMs });
-    this.#successes = new SuccessWatch(plan);
-    this.silences = this.#successes.silences;
     this.#merger = new WindowMerger(plan.threads, (window) => this.#work.begin(this.#complete(window)));
     this.#window = new CollectedWindow(names.length, isOpen);
     this.#live = {
@@ -96,37 +64,39 @@ export class RunCollector {
     this.#startedMs = startedMs;
   }
 
-  add(thread: number, report: WindowReport): void {
-    this.totals.add(report);
-    this.#watch(thread, report);
+  add(thread: number, given: WindowReport): void {
+    const report = this.#groupOf(thread)?.add(thread, given) ?? given;
+    this.count(thread, report);
     if (report.slices !== null) this.timeline.add(report.slices);
     this.#files.thread(thread, report.toMs, report.thread);
     this.#merger.add(thread, report);
   }
 
+  samples(thread: number, samples: Float64Array): void {
+    this.#groupOf(thread)?.renumber(samples);
+    this.#files.samples(samples);
+  }
+
+  #groupOf(thread: number): GroupTally | undefined {
+    return this.groups.findLast(({ group }) => group.firstThread <= thread);
+  }
+
   /** Completes the remaining windows, including those of a thread that died. */
   flush(): void {
+    for (const group of this.groups) group.flush();
     this.#merger.flush();
     this.#work.finish();
   }
 
-  /** How much of the measured phase has elapsed, in milliseconds. */
-  get measuredMs(): number {
-    const { warmUpMs, durationMs, coolDownMs } = this.#plan;
-    // Without a cool-down, the phase lasts until its last operation completes.
-    const toMs = coolDownMs > 0 ? Math.min(this.endMs, warmUpMs + durationMs) : this.endMs;
-    return Math.max(0, toMs - warmUpMs);
-  }
-
   liveState(): LiveState {
-    const { reportIntervalMs, warmUpMs, durationMs } = this.#plan;
+    const { reportIntervalMs, warmUpMs, durationMs } = this.plan;
     const elapsedMs = Math.max(0, performance.now() - this.#startedMs);
     const isOver = elapsedMs >= warmUpMs + durationMs;
     return {
       phase:
-        elapsedMs < warmUpMs ? 'warm-up' : isOver && this.#plan.coolDownMs > 0 ? 'cool-down' : 'measuring',
+        elapsedMs < warmUpMs ? 'warm-up' : isOver && this.plan.coolDownMs > 0 ? 'cool-down' : 'measuring',
       latencies: this.#spread.counts(),
-      durationMs: plannedMs(this.#plan),
+      durationMs: plannedMs(this.plan),
       elapsedMs,
       nextWindowMs: (Math.floor(this.endMs / reportIntervalMs) + 1) * reportIntervalMs,
       errors: this.totals.failed,
@@ -135,35 +105,18 @@ export class RunCollector {
     };
   }
 
-  #watch(index: number, report: WindowReport): void {
-    const { health } = this;
-    const { thread, schedule } = report;
-    const share = measuredShare(this.#plan, report);
-    if (share === 0) return;
-    health.loopDelays.add(thread, report.toMs - report.fromMs);
-    health.gcPauses += thread.gcPauses;
-    health.gcMs += thread.gcMs;
-    health.gcMaxMs = Math.max(health.gcMaxMs, thread.gcMaxMs);
-    health.busyShares.add(index, thread.busyShare, share * (report.toMs - report.fromMs));
-    if (schedule === null) return;
-    health.limitedMs += (limitedShare(report) * share * (report.toMs - report.fromMs)) / this.#plan.threads;
-  }
-
   *#complete({ fromMs, toMs, parts }: MergedWindow): Steps {
     const window = this.#window;
     window.take(fromMs, toMs, parts);
     yield;
-    this.endMs = toMs;
-    if (window.schedule !== undefined && measuredShare(this.#plan, window) > 0)
-      this.health.backlog = window.schedule.backlog;
-    this.#live = liveOf(this.#plan, window);
+    this.countWindow(window, parts);
+    yield;
+    this.#live = liveOf(this.plan, window);
     const { opsPerSecond, operations } = this.#live;
     this.#history.push({ opsPerSecond, p99Ms: operations.map(({ p99Ms }) => p99Ms) });
     if (this.#history.length > historyMax) this.#history.shift();
     yield;
-    if (measuredShare(this.#plan, window) > 0) this.#spread.add(window);
-    for (const { fine } of parts) this.series.add(fine);
-    this.#successes.add(window, parts);
+    if (measuredShare(this.plan, window) > 0) this.#spread.add(window);
     yield;
     yield* this.#files.window(window, this.totals.errors);
     this.#sinks?.window(windowFigures(this.#names, window));

@@ -5,6 +5,7 @@ import type {
   AgentReport,
   Annotation,
   FaultReport,
+  GroupResults,
   LatencyStatistics,
   MachineLoad,
   Results,
@@ -15,11 +16,13 @@ import type {
 } from '../../results/schema.js';
 import { formatEndpoint } from '../../results/text/formats.js';
 import { type BenchPlan, startsStore } from '../config/bench-plan.js';
+import { groupAnnotations, periodOf } from '../config/client-groups.js';
 import { configOf } from '../config/recorded-settings.js';
 import { redactOutcome } from '../config/redact-plan.js';
 import { explainsSilence, faultAnnotations } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import { faultReports } from '../faults/measure-faults.js';
+import { verdictOfGroups } from '../judge/judge-groups.js';
 import { isMostlyPaused } from '../judge/judge-pauses.js';
 import { runningVerdictOf, type VerdictInput, verdictOf } from '../judge/verdict.js';
 import { endsOfAll } from '../load/load-plan.js';
@@ -28,6 +31,9 @@ import { mergePauses } from '../load/merge-pauses.js';
 import { machineFacts, type ResourceTotals } from '../load/resource-probe.js';
 import { latencyStatistics, runIntervals, type Silence, steadyStateOf } from '../statistics/index.js';
 import { capacities, type MachineReading, machineLoad } from '../stores/probes/machine-watch.js';
+import { besideOthers, groupSteadyState } from './group-results.js';
+import type { GroupTally } from './group-tally.js';
+import type { LoadTally } from './load-tally.js';
 import type { RunCollector } from './run-collector.js';
 import { isConstantLoad } from './success-watch.js';
 
@@ -64,7 +70,7 @@ export function resultsOf(input: ResultsInput): Results {
   const { plan, description, collector, verification, recorded } = input;
   const { endMs } = collector;
   const run = runFacts(input);
-  const measured = measuredFacts(input, run.end === 'completed' ? unstartedCount(input) : 0);
+  const { groups, ...measured } = factsWithGroups(input, run.end === 'completed');
   const faults = reportsOfFaults(input);
   const generator = generatorFacts(input);
   const isSteady =
@@ -82,14 +88,23 @@ export function resultsOf(input: ResultsInput): Results {
     ...(input.topology && { topology: input.topology }),
     versions: input.versions,
     machine: machineFacts(),
-    verdict: verdictOf({ ...verdictInput({ ...measured, generator, faults }, input), end: run.end }),
+    verdict: judge(
+      { ...verdictInput({ ...measured, generator, faults }, input), end: run.end },
+      groups,
+      input,
+    ),
     ...measured,
+    ...(plan.groups && { groups: groups.map(groupResults) }),
     ...(intervals && { intervals }),
     generator,
     ...(verification === undefined ? {} : { verification }),
     ...(recorded === undefined ? {} : { recorded }),
     ...(faults.length > 0 ? { faults } : {}),
-    annotations: [...phaseAnnotations(plan, endMs / 1000), ...faultAnnotations(faults, endMs / 1000)],
+    annotations: [
+      ...phaseAnnotations(plan, endMs / 1000),
+      ...groupAnnotations(plan, endMs),
+      ...faultAnnotations(faults, endMs / 1000),
+    ],
   };
 }
 
@@ -101,16 +116,104 @@ type RunSoFar = Pick<
 
 /** Returns the verdict of a run in progress, or null if it is too early to judge. */
 export function verdictSoFar(run: RunSoFar): Verdict | null {
-  const { collector } = run;
-  const measured = measuredFacts(run);
-  const { loopDelays, busyShares } = collector.health;
-  const generator = {
+  const { groups, ...measured } = factsWithGroups(run, false);
+  const generator = { ...threadHealth(run), machineCpuShare: measured.machineLoad?.cpuShare ?? null };
+  const input = verdictInput({ ...measured, generator, faults: reportsOfFaults(run) }, run);
+  return runningVerdictOf(input, (running) => judge(running, groups, run));
+}
+
+/** The whole run, or one of its groups. */
+type Load = Omit<RunSoFar, 'collector'> & { collector: LoadTally };
+
+function threadHealth(load: Load) {
+  const { loopDelays, busyShares } = load.collector.health;
+  return {
     loadThreadUtilization: busyShares.max,
-    scheduleLagMs: lagsOf(run),
+    scheduleLagMs: lagsOf(load),
     eventLoopDelayMs: { p99: loopDelays.p99Ms },
-    machineCpuShare: measured.machineLoad?.cpuShare ?? null,
   };
-  return runningVerdictOf(verdictInput({ ...measured, generator, faults: reportsOfFaults(run) }, run));
+}
+
+interface MeasuredGroup {
+  load: Load;
+  tally: GroupTally;
+  facts: MeasuredFacts;
+}
+
+/** Each operation's rate is that of its group's period, and only the groups are tested for drift. */
+function factsWithGroups(run: RunSoFar, isComplete: boolean): MeasuredFacts & { groups: MeasuredGroup[] } {
+  const unstartedOf = (load: Load): number => (isComplete ? unstartedCount(load) : 0);
+  const groups = run.collector.groups.map((tally): MeasuredGroup => {
+    const load = { ...run, plan: tally.plan, collector: tally };
+    const steadyState = groupSteadyState(tally, run.machine);
+    return { load, tally, facts: { ...measuredFacts(load, unstartedOf(load)), steadyState } };
+  });
+  if (groups.length === 0) return { ...measuredFacts(run, unstartedOf(run)), groups };
+  const sum = (count: (group: MeasuredGroup) => number): number =>
+    groups.reduce((total, group) => total + count(group), 0);
+  const whole = measuredFacts(
+    run,
+    sum(({ load }) => unstartedOf(load)),
+  );
+  const { test } = whole.steadyState;
+  return {
+    ...whole,
+    operations: Object.assign({}, ...groups.map(({ facts }) => facts.operations)),
+    schedule: whole.schedule && { ...whole.schedule, backlog: sum(({ tally }) => tally.health.backlog) },
+    steadyState: {
+      test,
+      windows: 0,
+      throughput: null,
+      medianResponseTime: null,
+      notTested: 'each group has its own',
+    },
+    groups,
+  };
+}
+
+function groupResults({ load, tally, facts: { total, schedule, steadyState } }: MeasuredGroup): GroupResults {
+  const { name, isPartTime, operations } = tally.group;
+  const { fromMs, toMs } = periodOf(tally.group);
+  const { scheduleLagMs, loadThreadUtilization } = threadHealth(load);
+  return {
+    name,
+    fromSeconds: fromMs / 1000,
+    toSeconds: toMs / 1000,
+    isPartTime,
+    measuredSeconds: tally.measuredMs / 1000,
+    operations: [...operations],
+    total,
+    schedule,
+    scheduleLagMs,
+    loadThreadUtilization,
+    steadyState,
+    beside: tally.group.role.isIdle ? [] : besideOthers(tally),
+  };
+}
+
+function judge(
+  whole: VerdictInput,
+  groups: readonly MeasuredGroup[],
+  run: RunSoFar & { ends?: readonly ThreadEnd[] },
+): Verdict {
+  if (groups.length === 0) return verdictOf(whole);
+  const faults = reportsOfFaults(run);
+  const judged = groups
+    .filter(({ tally }) => !tally.group.role.isIdle)
+    .map(({ load, tally, facts }) => {
+      const { name, firstThread, plan } = tally.group;
+      const ends = run.ends?.slice(firstThread, firstThread + plan.threads) ?? [];
+      const wakeLateMs = Math.max(0, ...ends.map((end) => end.wakeLateMs ?? 0));
+      const generator = { ...threadHealth(load), wakeLateMs, machineCpuShare: whole.machineCpuShare };
+      const input = verdictInput({ ...facts, generator, faults }, { ...load, ends });
+      const own = {
+        end: ends.length === 0 ? input.end : runEnd(ends, false),
+        load: { operations: run.plan.operations, preload: plan.preload },
+        isSteadyLoad: input.isSteadyLoad && tally.stretches.every(({ isConstant }) => isConstant),
+      };
+      return { name, input: { ...input, ...own } };
+    });
+  return verdictOfGroups(whole, judged);
 }
 
 type MeasuredFacts = Pick<Results, 'total' | 'operations' | 'errors'> & {
@@ -119,7 +222,7 @@ type MeasuredFacts = Pick<Results, 'total' | 'operations' | 'errors'> & {
   steadyState: SteadyState;
 };
 
-function measuredFacts({ plan, collector, machine }: RunSoFar, unstarted = 0): MeasuredFacts {
+function measuredFacts({ plan, collector, machine }: Load, unstarted = 0): MeasuredFacts {
   const { totals, series, measuredMs, endMs } = collector;
   return {
     ...totals.statistics({ measuredSeconds: measuredMs / 1000, timeoutMs: plan.timeoutMs, unstarted }),
@@ -139,7 +242,7 @@ function measuredFacts({ plan, collector, machine }: RunSoFar, unstarted = 0): M
  * Counts the operations that were due but never started. Returns 0 once `--max-operations` is reached,
  * because operations beyond that limit were never meant to run.
  */
-function unstartedCount({ plan, collector: { totals, health } }: RunSoFar): number {
+function unstartedCount({ plan, collector: { totals, health } }: Load): number {
   const { ok, failed, dropped, offered, outside } = totals;
   if (ok + failed + outside.ok + outside.failed >= plan.operationsMax) return 0;
   return Math.max(0, Math.min(health.backlog, offered - ok - failed - dropped));
@@ -175,7 +278,7 @@ function runEnd(ends: readonly ThreadEnd[], isInterrupted: boolean): RunEnd {
   return ends.every((one) => one.end === 'all-workers-stopped') ? 'all-workers-stopped' : 'completed';
 }
 
-function scheduleOutcome({ plan, collector }: Pick<RunSoFar, 'plan' | 'collector'>): ScheduleOutcome | null {
+function scheduleOutcome({ plan, collector }: Pick<Load, 'plan' | 'collector'>): ScheduleOutcome | null {
   if (plan.mode.kind !== 'rate') return null;
   const { totals, health, measuredMs } = collector;
   // The offered rate covers the planned phase, not the extra time that its last operations took.
@@ -215,7 +318,7 @@ function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInp
   } satisfies Results['generator'];
 }
 
-function lagsOf({ plan, collector }: Pick<RunSoFar, 'plan' | 'collector'>): LatencyStatistics | null {
+function lagsOf({ plan, collector }: Pick<Load, 'plan' | 'collector'>): LatencyStatistics | null {
   return plan.mode.kind === 'rate' ? latencyStatistics(collector.totals.lags) : null;
 }
 
@@ -242,7 +345,7 @@ function verdictInput(
     ends = [],
     verification,
     slicedSides,
-  }: RunSoFar & Partial<Pick<ResultsInput, 'agents' | 'ends' | 'verification' | 'slicedSides'>>,
+  }: Load & Partial<Pick<ResultsInput, 'agents' | 'ends' | 'verification' | 'slicedSides'>>,
 ): VerdictInput {
   const { responseTimeMs, serviceTimeMs } = total;
   const pauses = mergePauses(ends);
@@ -290,7 +393,7 @@ function plannedSeconds({ durationMs }: BenchPlan): number | null {
 
 /** Returns the periods without a successful operation that no fault explains. */
 function unexplainedSilences(
-  { silences, totals, measuredMs }: RunCollector,
+  { silences, totals, measuredMs }: LoadTally,
   plan: BenchPlan,
   { faults, serviceP99Ms }: { faults: readonly FaultReport[]; serviceP99Ms: number },
 ): Silence[] {

@@ -35,10 +35,15 @@ export class RunTotals {
   readonly outside = { ok: 0, failed: 0 };
   readonly #operations: OperationTotals[];
   readonly #hasService: boolean;
+  readonly #aside: readonly string[];
   readonly #errors = new Map<string, ErrorCount>();
 
-  /** `hasService` is true when service times were recorded separately from response times. */
-  constructor(names: readonly string[], hasService: boolean) {
+  /**
+   * `hasService` is true when service times were recorded separately from response times. Operations named in `aside`,
+   * such as connecting, are not requests: only their failures count in the totals.
+   */
+  constructor(names: readonly string[], hasService: boolean, aside: readonly string[] = []) {
+    this.#aside = aside;
     this.#operations = names.map(emptyTotals);
     this.#hasService = hasService;
   }
@@ -68,8 +73,12 @@ export class RunTotals {
     }
   }
 
+  get #requests(): OperationTotals[] {
+    return this.#operations.filter(({ name }) => !this.#aside.includes(name));
+  }
+
   get ok(): number {
-    return this.#operations.reduce((sum, { ok }) => sum + ok, 0);
+    return this.#requests.reduce((sum, { ok }) => sum + ok, 0);
   }
 
   get failed(): number {
@@ -83,7 +92,7 @@ export class RunTotals {
   /** The response times of all successful operations. */
   get latencies(): LatencyHistogram {
     const all = new LatencyHistogram();
-    for (const { latencies } of this.#operations) all.merge(latencies);
+    for (const { latencies } of this.#requests) all.merge(latencies);
     return all;
   }
 
@@ -98,7 +107,9 @@ export class RunTotals {
     operations: Record<string, OperationStatistics>;
   } {
     const all = emptyTotals('all');
-    for (const operation of this.#operations) {
+    for (const own of this.#operations) {
+      const { name, failed, failures } = own;
+      const operation = this.#aside.includes(name) ? { ...emptyTotals(name), failed, failures } : own;
       all.ok += operation.ok;
       all.missing += operation.missing;
       all.mismatched += operation.mismatched;
@@ -120,7 +131,7 @@ export class RunTotals {
     // proportion to their counts.
     const ended = ({ ok, failed, dropped }: OperationTotals): number => ok + failed + dropped;
     const statisticsOf = (totals: OperationTotals): OperationStatistics => {
-      const share = ended(all) === 0 ? 1 : ended(totals) / ended(all);
+      const share = this.#aside.includes(totals.name) ? 0 : ended(all) === 0 ? 1 : ended(totals) / ended(all);
       return this.#statisticsOf(totals, { ...phase, unstarted: Math.round(phase.unstarted * share) });
     };
     return {

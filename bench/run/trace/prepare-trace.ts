@@ -88,6 +88,10 @@ export async function prepareTrace(
   const own = sweep === undefined ? await readConfig(config) : { config: sweep.config, notes: [] };
   const layers = [recorded?.settings, own.config, readFlags(flags).config, sweep?.above];
   const settings: BenchConfigInput = Object.assign({}, ...layers);
+  if (settings.groups !== undefined)
+    throw new ConfigurationError([
+      { path: 'groups', message: 'cannot be combined with a trace; remove them' },
+    ]);
   const driver = driverNameOf(...layers);
   // Neither a recording nor the verifier can represent store commands.
   const plainBecause =

@@ -1,0 +1,67 @@
+// The verdict on a run with client groups. Each group is judged like a run of its own, and the run adds what concerns
+// them all: an early end, the machine, the agents and lost servers.
+import type { Flaw } from '../../results/flaws.js';
+import type { Verdict } from '../../results/schema.js';
+import { type FlawCode, severityOf } from './flaw.js';
+import { verdictOf } from './verdict.js';
+import { sentences, type VerdictInput } from './verdict-input.js';
+
+export interface JudgedGroup {
+  readonly name: string;
+  readonly input: VerdictInput;
+}
+
+const ofWholeRun: readonly string[] = ['machine-starved', 'generator-paused'] satisfies FlawCode[];
+/** If a group did not do its work, the others were measured without the load that they were meant to meet. */
+const affectingOthers: readonly string[] = [
+  'no-operations',
+  'mostly-failed',
+  'operation-failed',
+] satisfies FlawCode[];
+const causes: readonly Flaw['cause'][] = ['store', 'machine', 'run', 'generator', 'drift'];
+
+export function verdictOfGroups(run: VerdictInput, groups: readonly JudgedGroup[]): Verdict {
+  const whole = verdictOf(withoutLoad(run));
+  if (whole.kind === 'INVALID') return whole;
+  // A group that has not started yet cannot be judged.
+  const begun = groups.filter(({ input }) => !run.isRunning || input.ok + input.failed > 0);
+  const found = begun.map((group) => groupFlaws(group, run));
+  // A background group may have few operations. Thresholds check for themselves whether they have enough.
+  const isShort = ({ code }: Flaw): boolean => code === 'too-short';
+  const areAllShort = found.every((own) => own.some(isShort));
+  const all = [...whole.flaws!, ...found.flat().filter((one) => areAllShort || !isShort(one))];
+  const isInvalid = all.some((one) => severityOf(one) === 'invalid');
+  const rank = (one: Flaw): number => (severityOf(one) === 'invalid' ? -1 : causes.indexOf(one.cause));
+  const flaws = all.sort((a, b) => rank(a) - rank(b));
+  const flawed = flaws[0]?.cause === 'generator' ? 'GENERATOR-BOUND' : 'UNSTABLE';
+  const kind = isInvalid ? 'INVALID' : flaws.length === 0 ? 'VALID' : flawed;
+  return { kind, reasons: sentences(flaws), flaws };
+}
+
+function groupFlaws({ name, input }: JudgedGroup, { agents, isRunning = false }: VerdictInput): Flaw[] {
+  const machineLoad = agents.length > 0 ? undefined : input.machineLoad;
+  const own = { ...input, isRunning, machineLoad, agents: [], serversLost: [], proxyBusyShare: undefined };
+  return verdictOf(own)
+    .flaws!.filter(({ code }) => !ofWholeRun.includes(code))
+    .map((one) => ({
+      ...(!affectingOthers.includes(one.code) && { operation: name }),
+      ...one,
+      problem: `group ${name}: ${one.problem}`,
+    }));
+}
+
+/** Removes the evidence that belongs to single groups. */
+function withoutLoad(run: VerdictInput): VerdictInput {
+  const idle = { scheduleLagMs: null, loadThreadUtilization: 0, eventLoopDelayMs: { p99: 0, max: 0 } };
+  return {
+    ...run,
+    isRunning: true,
+    operations: {},
+    schedule: null,
+    silences: [],
+    busyShare: 0,
+    scheduleLagMs: null,
+    loopDelayP99Ms: 0,
+    agents: run.agents.map((agent) => ({ ...agent, ...idle })),
+  };
+}

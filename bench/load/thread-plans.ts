@@ -1,0 +1,68 @@
+// Divides a run among its load threads. Every thread belongs to one client group, so that no group waits for another
+// inside rkv. Workers and threads are numbered within their group, as in a run of its own.
+import type { BenchPlan } from '../config/bench-plan.js';
+import { type ClientGroup, groupsOf, unsentOperations } from '../config/client-groups.js';
+import type { LoadMode } from '../workload/schedule/index.js';
+import { localServers } from './choose-pacing.js';
+import { isSlowLoad } from './late-compiling.js';
+import type { LoadPlan } from './load-plan.js';
+
+export function threadPlans(run: BenchPlan, driver: LoadPlan['driver']): LoadPlan[] {
+  const groups = groupsOf(run);
+  const launch = run.store?.launch;
+  const startedServers = run.cluster?.nodes ?? launch?.cluster?.nodes ?? (launch === undefined ? 0 : 1);
+  const working = groups.filter(({ role }) => !role.isIdle).map(({ plan }) => plan);
+  const loadThreads = working.reduce((sum, { threads }) => sum + threads, 0) / (run.agents?.count ?? 1);
+  const machine = {
+    loadThreads,
+    startedServers,
+    ...(run.groups && {
+      localServers: localServers({ endpoints: working.flatMap(({ endpoints }) => endpoints) }),
+      hasFastLoad: !working.every(isSlowLoad),
+    }),
+  };
+  return groups.flatMap((group) =>
+    assignWorkers(group.plan.concurrentWorkers, group.plan.threads).map((workerIds, thread) => ({
+      ...loadPlanOf(group.plan),
+      ...(run.groups && { ...ofGroup(group), runThread: group.firstThread + thread }),
+      machine,
+      driver,
+      workerIds,
+      thread,
+    })),
+  );
+}
+
+/** Assigns worker IDs to threads round-robin. */
+function assignWorkers(workers: number, threads: number): number[][] {
+  const lists = Array.from({ length: threads }, (): number[] => []);
+  for (let id = 1; id <= workers; id++) lists[(id - 1) % threads]!.push(id);
+  return lists;
+}
+
+function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 'thread'> {
+  const {
+    driver: _name,
+    testDir: _testDir,
+    cluster,
+    agents: _agents,
+    thresholds: _thresholds,
+    faults,
+    ...shared
+  } = plan;
+  const isBundled = cluster !== undefined;
+  // The live page can inject a fault into a store that rkv started at any time.
+  const countsSlices = isBundled || plan.store?.launch !== undefined || faults.length > 0;
+  return { ...shared, isBundled, countsSlices };
+}
+
+function ofGroup({ plan, role }: ClientGroup): Pick<LoadPlan, 'role' | 'mode' | 'operations'> {
+  const operations = role.isIdle ? unsentOperations : plan.operations;
+  return { role, operations, mode: delayed(plan.mode, role.startMs ?? 0) };
+}
+
+function delayed(mode: LoadMode, startMs: number): LoadMode {
+  if (mode.kind === 'max' || startMs === 0) return mode;
+  const lead = [{ kind: 'hold', seconds: startMs / 1000, rate: 0 } as const];
+  return { kind: 'rate', schedule: { ...mode.schedule, profile: { ...mode.schedule.profile, lead } } };
+}

@@ -1,0 +1,92 @@
+// Prepares and restores the data of a whole run. Each client group has its own keys and may have its own store, so each
+// has a `StoreData`. Nothing is written until all of them are checked and announced.
+import type { BenchPlan } from '../../config/bench-plan.js';
+import { groupsOf, unsentOperations } from '../../config/client-groups.js';
+import type { Driver } from '../../config/driver.js';
+import type { OverwritePause } from './overwrite-pause.js';
+import { type Restored, StoreData, type StoreDataOptions } from './store-data.js';
+import { describeWrites } from './written-keys.js';
+
+interface RunDataOptions extends StoreDataOptions {
+  /** Receives the announcement of which keys will be written. */
+  onWrites(line: string): void;
+  pause?: OverwritePause | undefined;
+}
+
+interface DataPart {
+  /** Empty for the part of the run that belongs to no group. */
+  readonly group: string;
+  readonly plan: BenchPlan;
+}
+
+/** Returns the plans that touch a store: the run's setup and teardown, and then each group. */
+export function dataParts(run: BenchPlan, driver: Driver): DataPart[] {
+  const { groups, ...top } = run;
+  if (groups === undefined) return [{ group: '', plan: run }];
+  const commands = {
+    ...top,
+    operations: unsentOperations,
+    order: 'random' as const,
+    threads: 1,
+    concurrentWorkers: 1,
+  };
+  const parts = [...((run.setup ?? run.teardown) ? [{ name: '', plan: commands }] : []), ...groupsOf(run)];
+  const preloads = new Set<string>();
+  return parts.map(({ name, plan }) => {
+    const own = { ...plan, operations: plan.operations.length === 0 ? unsentOperations : plan.operations };
+    // A group that only reads deletes nothing, because its store may be a replica or hold the keys of others.
+    if (describeWrites(own, '', driver) === undefined) delete own.cleanUp;
+    const records = JSON.stringify([own.preload, own.keyPrefix, own.ttlMs, own.endpoints, own.driverOptions]);
+    if (preloads.has(records)) own.preload = undefined;
+    preloads.add(records);
+    return { group: name, plan: own };
+  });
+}
+
+/** Turns `This run writes ...` into `Group reads writes ...`. */
+export function ofGroup(line: string, group: string): string {
+  return group === '' ? line : line.replace(/^This run/, `Group ${group}`);
+}
+
+export class RunData {
+  readonly #options: RunDataOptions;
+  readonly #parts: (DataPart & { data: StoreData })[];
+
+  constructor(options: RunDataOptions) {
+    this.#options = options;
+    this.#parts = dataParts(options.plan, options.found.driver).map((part) => ({
+      ...part,
+      data: new StoreData({ ...options, plan: part.plan }),
+    }));
+  }
+
+  /** Rejects before the first write if a store is unusable or a cleanup would be unsafe. */
+  async prepare(): Promise<void> {
+    const { signal, pause, onWrites } = this.#options;
+    for (const { data } of this.#parts) if (!signal.aborted) await data.claim();
+    const lines: string[] = [];
+    let needsPause = false;
+    for (const { data, group, plan } of this.#parts) {
+      const writes = signal.aborted ? undefined : await data.writes();
+      if (writes === undefined) continue;
+      lines.push(ofGroup(writes.line, group));
+      if (pause?.isNeeded(plan, writes.mayHoldData)) needsPause = true;
+    }
+    if (needsPause) await pause!.wait(lines.join('\n'), signal);
+    else for (const line of lines) onWrites(line);
+    for (const { data } of this.#parts) if (!signal.aborted) await data.fill();
+  }
+
+  /** Runs the cleanups and then the teardown, however the run ended. Failures are returned rather than thrown. */
+  async restore(): Promise<Restored> {
+    const all: Restored[] = [];
+    for (const { data } of this.#parts.toReversed()) all.unshift(await data.restore());
+    const cleanUps = all.flatMap(({ cleanUp }) => cleanUp ?? []);
+    const cleanUp = {
+      keyPrefix: [...new Set(cleanUps.map(({ keyPrefix }) => keyPrefix))].join(' or '),
+      deleted: cleanUps.reduce((sum, { deleted }) => sum + deleted, 0),
+      problem: cleanUps.find(({ problem }) => problem !== null)?.problem ?? null,
+    };
+    return { ...all[0], ...(cleanUps.length > 0 && { cleanUp }) };
+  }
+}

@@ -1,0 +1,69 @@
+// The parts of a run's report on its client groups: the load of each, and how it fared with and without the others.
+import { counted, formatRate } from '../format.js';
+import type { GroupResults, OperationStatistics, Results } from '../schema.js';
+import { formatCount, formatPercentileMs } from './formats.js';
+import type { Fact, Part } from './report-model.js';
+
+/** Returns one line for each group. */
+export function groupFacts({ groups = [], config }: Results): Part[] {
+  const facts = groups.map((group): Fact => {
+    const { concurrentWorkers = 0, operations = [], reconnectAfter } = config.groups?.[group.name] ?? {};
+    const isIdle = operations.length === 0;
+    const parts = [
+      ...(isIdle
+        ? [counted(concurrentWorkers, group.operations.length === 0 ? 'idle connection' : 'worker')]
+        : [counted(concurrentWorkers, 'worker'), ...loadTexts(group)]),
+      ...(reconnectAfter === undefined ? [] : [`reconnects after ${counted(reconnectAfter, 'operation')}`]),
+      ...(group.isPartTime ? [`from ${seconds(group.fromSeconds)} to ${seconds(group.toSeconds)}`] : []),
+    ];
+    return { name: `Group ${group.name}`, text: parts.join(', ') };
+  });
+  const hasClosedLoop = groups.some(({ schedule, total }) => schedule === null && total.ok > 0);
+  const note = 'The latencies of a closed loop exclude queueing (coordinated omission); see rate';
+  return hasClosedLoop ? [...facts, { note }] : facts;
+}
+
+function loadTexts({ schedule, scheduleLagMs }: GroupResults): string[] {
+  if (schedule === null) return ['closed loop'];
+  const { offeredPerSecond, dropped, backlog } = schedule;
+  return [
+    `${formatRate(offeredPerSecond)} ops/s offered`,
+    ...(dropped > 0 ? [`${formatCount(dropped)} never started`] : []),
+    ...(backlog > 0 ? [`${formatCount(backlog)} still waiting at the end`] : []),
+    ...(scheduleLagMs === null ? [] : [`rkv's own lag p50 ${formatPercentileMs(scheduleLagMs.p50)}`]),
+  ];
+}
+
+function seconds(value: number): string {
+  return `${Number(value.toFixed(1))} s`;
+}
+
+type Named = OperationStatistics & { name: string };
+
+/** Returns the totals of the groups that have several operations. */
+export function groupRows({ groups = [] }: Results): Named[] {
+  return groups
+    .filter(({ operations }) => operations.length > 1)
+    .map(({ name, total }) => ({ ...total, name }));
+}
+
+/** Returns each group's statistics with and without every group that ran for a part of its time. */
+export function besideRows({ groups = [] }: Results): Named[] {
+  return groups.flatMap(({ name, beside }) =>
+    beside.flatMap((other) =>
+      other.with === null || other.without === null
+        ? []
+        : [
+            { ...other.without, name: `${name} without ${other.group}` },
+            { ...other.with, name: `${name} with ${other.group}` },
+          ],
+    ),
+  );
+}
+
+export function besideNotes({ groups = [], run }: Results): Part[] {
+  const isLacking = groups.some(({ beside }) => beside.some((other) => !other.with || !other.without));
+  const note =
+    'No whole window lies with and without each group, so some are not compared; use a shorter --report-interval';
+  return isLacking && run.end === 'completed' ? [{ note }] : [];
+}
