@@ -53,6 +53,7 @@ export const annotationColors = {
   fault: { fill: '#d55e00', text: '#9c4400' },
   starting: { fill: '#0072b2', text: '#00507d' },
   recovery: { fill: '#e69f00', text: '#8a5a00' },
+  group: { fill: '#009e73', text: '#00664a' },
   'warm-up': { fill: '#6b7280', text: '#4b5563' },
   'cool-down': { fill: '#6b7280', text: '#4b5563' },
 } as const;

@@ -271,8 +271,7 @@ const commandSchema = z.union([z.string(), z.array(z.string()), z.array(z.array(
 
 const outcomesSchema = z.record(z.string(), z.enum(['ok', 'missing', 'failed']));
 
-/** The effective configuration. */
-const configSchema = z.object({
+const loadConfigSchema = z.object({
   driver: z.string(),
   /** `max`: a closed loop; `rate`: an open loop with a `schedule`. */
   mode: z.enum(['max', 'rate']),
@@ -362,6 +361,50 @@ const configSchema = z.object({
   verify: z.record(z.string(), z.unknown()).optional(),
   driverOptions: z.record(z.string(), z.unknown()),
 });
+
+/** The effective configuration. */
+const configSchema = loadConfigSchema.extend({
+  /** The settings of each client group. The workers and operations above are then those of all groups together. */
+  groups: z
+    .record(
+      z.string(),
+      loadConfigSchema.extend({
+        startSeconds: z.number().optional(),
+        durationSeconds: z.number().optional(),
+        reconnectAfter: z.number().int().optional(),
+        /** Omitted if the group uses the run's. */
+        endpoints: z.array(z.string()).optional(),
+      }),
+    )
+    .optional(),
+});
+
+/** One client group. Its rates are per second of its own period. */
+const groupSchema = z.object({
+  name: z.string(),
+  /** The planned period, in seconds since the start of the run, and whether it is shorter than the measured phase. */
+  fromSeconds: z.number(),
+  toSeconds: z.number(),
+  isPartTime: z.boolean(),
+  measuredSeconds: z.number(),
+  /** The group's keys in `operations`. */
+  operations: z.array(z.string()),
+  total: operationStatisticsSchema,
+  /** Both are null in a closed loop. */
+  schedule: scheduleOutcomeSchema.nullable(),
+  scheduleLagMs: latencyStatisticsSchema.nullable(),
+  loadThreadUtilization: z.number(),
+  steadyState: steadyStateSchema,
+  /** The totals of the windows with and without each group that ran for a part of this one's period. Null without a window. */
+  beside: z.array(
+    z.object({
+      group: z.string(),
+      with: operationStatisticsSchema.nullable(),
+      without: operationStatisticsSchema.nullable(),
+    }),
+  ),
+});
+export type GroupResults = z.infer<typeof groupSchema>;
 
 /** A period of at least 0.5 s in which rkv did not run. Times count from the start of the warm-up. */
 const generatorPauseSchema = z.object({
@@ -498,6 +541,8 @@ export const resultsSchema = z.object({
   verification: verificationSchema.optional(),
   total: operationStatisticsSchema,
   operations: z.record(z.string(), operationStatisticsSchema),
+  /** Omitted in a run without client groups. */
+  groups: z.array(groupSchema).optional(),
   /** null in a closed loop, which has no schedule. */
   schedule: scheduleOutcomeSchema.nullable().optional(),
   steadyState: steadyStateSchema.optional(),

@@ -5,8 +5,15 @@ import { ConfigurationError } from '../../platform/configuration-error.js';
 import { redactCommand } from '../../platform/redact.js';
 import { formatDurationMs, formatEndpoint } from '../../results/text/formats.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { groupsOf } from '../config/client-groups.js';
 import { declareFlags } from '../config/declare-flags.js';
-import { describeMode, describeOrder, describePhases, describeWorkers } from '../config/describe-load.js';
+import {
+  describeGroups,
+  describeMode,
+  describeOrder,
+  describePhases,
+  describeWorkers,
+} from '../config/describe-load.js';
 import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
 import { redactedCommands, redactPlan, withWrittenCommand } from '../config/redact-plan.js';
@@ -75,13 +82,11 @@ function checkedText(checked: readonly CheckedPlan[]): string {
   return ['The configuration is valid.', plans.join('\n\n')].join('\n');
 }
 
-function planLines(plan: BenchPlan): string[] {
-  const { order, preload, faults, verify, thresholds, keyPrefix, cleanUp, setup, teardown } = plan;
-  const workers = describeWorkers(plan);
-  const load = `${workers} on ${counted(plan.threads, 'thread')}, ${describeMode(plan.mode)}, ${describePhases(plan)}`;
-  const rows: readonly (readonly [name: string, ...texts: string[]])[] = [
-    ['driver', [plan.driver, describeStore(plan)].filter((part) => part !== '').join(', ')],
-    ['load', load],
+type Row = readonly [name: string, ...texts: string[]];
+
+function loadRows(plan: BenchPlan): Row[] {
+  const { order, preload, keyPrefix, cleanUp } = plan;
+  return [
     ['timeout', formatDurationMs(plan.timeoutMs)],
     ['operations', ...describeOperations(plan)],
     ['order', ...(order === 'random' ? [] : [describeOrder(order)])],
@@ -95,6 +100,20 @@ function planLines(plan: BenchPlan): string[] {
         ? []
         : [`${keyPrefix}${cleanUp === true ? ', deleted after the run' : ''}`]),
     ],
+  ];
+}
+
+function planLines(plan: BenchPlan): string[] {
+  const { faults, verify, thresholds, setup, teardown } = plan;
+  const workers = `${describeWorkers(plan)} on ${counted(plan.threads, 'thread')}`;
+  const groups = describeGroups(plan);
+  const rows: Row[] = [
+    ['driver', [plan.driver, describeStore(plan)].filter((part) => part !== '').join(', ')],
+    ['load', [workers, ...(plan.groups ? [] : [describeMode(plan.mode)]), describePhases(plan)].join(', ')],
+    ...groupsOf(plan).flatMap(({ plan: own, role }, index): Row[] => [
+      ['group', ...groups.slice(index, index + 1)],
+      ...(role.isIdle ? [] : loadRows(own)),
+    ]),
     ['setup', ...redactedCommands(setup ?? [])],
     ['teardown', ...redactedCommands(teardown ?? [])],
     ['random', `${plan.randomAlgorithm}, seed ${plan.randomSeed.join(',')}`],

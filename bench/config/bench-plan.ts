@@ -4,23 +4,18 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
-import { nearestName, suggestion } from '../../platform/nearest-name.js';
+import { suggestion } from '../../platform/nearest-name.js';
 import { redactUrl } from '../../platform/redact.js';
 import { formatDurationMs } from '../../results/text/formats.js';
-import type { PlannedFault } from '../faults/index.js';
 import { planFaults } from '../faults/plan-faults.js';
-import { parseThreshold, type Threshold } from '../judge/threshold.js';
 import { randomAlgorithms } from '../statistics/random/index.js';
-import type { Outcomes } from '../workload/custom-commands/outcomes.js';
-import type { GeneratorSpec, OperationOrder } from '../workload/generators/index.js';
-import type { LoadMode } from '../workload/schedule/index.js';
-import type { PlannedTrace } from '../workload/trace/trace.js';
 import { readFlags, readLayer } from './config-layer.js';
 import type { Driver } from './driver.js';
-import { type DefaultedSetting, defaultFlags, type GivenSettings, givenSettings, runFlags } from './flags.js';
+import { type DefaultedSetting, defaultFlags, givenSettings, runFlags } from './flags.js';
 import { faultContext, type PlannedCluster, readCluster, readLaunch } from './plan-cluster.js';
-import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
-import { cleanUpProblems, type PlannedData, readCommands } from './plan-data.js';
+import { connectionsProblems, planConnections } from './plan-connections.js';
+import { cleanUpProblems, readCommands } from './plan-data.js';
+import { planGroups } from './plan-groups.js';
 import {
   defaultOperations,
   orderProblems,
@@ -36,78 +31,16 @@ import { readPreload } from './plan-preload.js';
 import { withScanIndex } from './plan-scan-index.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfStore, type PlannedStore } from './plan-store.js';
-import {
-  type PlannedVerification,
-  planVerification,
-  verificationProblems,
-  withWriteOnceRate,
-} from './plan-verification.js';
+import { readThresholds } from './plan-thresholds.js';
+import type { BenchPlan } from './plan-types.js';
+import { planVerification, verificationProblems, withWriteOnceRate } from './plan-verification.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
 import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
 import { waitMsMax } from './time-schema.js';
 
-export type { PlannedCluster };
-
-export interface BenchPlan extends PlannedData, PlannedConnections, GivenSettings {
-  driver: string;
-  concurrentWorkers: number;
-  /** The total number of load threads across all agents. */
-  threads: number;
-  /** Remote load generators. Undefined when this machine generates the load. */
-  agents: { count: number; nats?: string | undefined } | undefined;
-  mode: LoadMode;
-  /** The length of the measured phase. Infinity when only an operation count ends the run. */
-  durationMs: number;
-  warmUpMs: number;
-  /** Whether to warm up the bundled servers with the same load until their throughput is steady. */
-  warmsUntilSteady?: boolean;
-  coolDownMs: number;
-  /** Infinity for no limit. */
-  operationsMax: number;
-  retries: { max: number; on: 'definite' | 'any' };
-  serverMetrics: readonly string[];
-  /** Destinations for live metrics. */
-  sinks: readonly SinkSpec[];
-  operations: PlannedOperation[];
-  /** Overrides how replies are classified. An operation's own rules take precedence. */
-  outcomes?: Outcomes | undefined;
-  order: OperationOrder;
-  testDir: string;
-  keyGenerator: GeneratorSpec;
-  /** Built-in puts expire after this time. Omitted without `--ttl`. */
-  ttlMs?: number;
-  valueGenerator: GeneratorSpec;
-  valueGeneratorSourceSize: number | undefined;
-  sequentialIntStateDir: string | undefined;
-  randomAlgorithm: string;
-  randomSeed: [number, number, number];
-  shutdownOnError: boolean | number;
-  busyPoll: boolean;
-  reportIntervalMs: number;
-  timeoutMs: number;
-  endpoints: { host: string; port: number }[];
-  raw: boolean;
-  record: boolean;
-  thresholds: readonly Threshold[];
-  /** The name of the predefined workload, if one was used. */
-  workload: string | undefined;
-  /** The bundled cluster to start. Undefined when the driver connects to another store. */
-  cluster: PlannedCluster | undefined;
-  /** Omitted without `--store`, so the plan hash that `--resume` uses stays stable. */
-  store?: PlannedStore;
-  /** Faults to inject, sorted by start time. */
-  faults: readonly PlannedFault[];
-  /** Undefined unless the run is verified. */
-  verify: PlannedVerification | undefined;
-  driverOptions: Record<string, unknown>;
-  /**
-   * A trace that supplies the operations, keys, sizes and start times instead of the generators and the
-   * schedule.
-   */
-  trace?: PlannedTrace | undefined;
-}
+export type { BenchPlan, PlannedCluster };
 
 /** The result of merging all configuration layers. */
 type Settings = Omit<BenchConfig, DefaultedSetting> & {
@@ -147,6 +80,17 @@ export function resolveStorePlan(
   store: PlannedStore | undefined,
   layers: readonly (BenchConfigInput | undefined)[],
 ): BenchPlan {
+  const resolve = (own: typeof layers): BenchPlan => resolveLoad(driver, store, own);
+  return layers.some((layer) => layer?.groups !== undefined)
+    ? planGroups(driver, layers, resolve)
+    : resolve(layers);
+}
+
+function resolveLoad(
+  driver: Driver,
+  store: PlannedStore | undefined,
+  layers: readonly (BenchConfigInput | undefined)[],
+): BenchPlan {
   const problems: ConfigurationProblem[] = [];
   const settings = mergeLayers(driver, layers, problems);
   for (const path of ['stores', 'vary', 'repeats'] as const)
@@ -175,7 +119,7 @@ export function resolveStorePlan(
     // Raw samples are on by default for the bundled cluster, because the tutorial draws its graphs from them.
     raw: settings.raw ?? cluster !== undefined,
     record: settings.record,
-    thresholds: readThresholds(settings.thresholds, operations, problems),
+    thresholds: readThresholds(settings.thresholds, { operations }, problems),
     cluster,
     ...(store && { store: { ...store, ...(launch && { launch }) } }),
     faults: [],
@@ -329,32 +273,6 @@ export function parseEndpoint(text: string): { host: string; port: number } | st
   const port = Number(digits);
   if (port < 1 || port > 65_535) return `"${shown}" has the port ${digits}; ports are 1 to 65535`;
   return { host: host.replace(/^\[|\]$/g, ''), port };
-}
-
-function readThresholds(
-  texts: readonly string[],
-  operations: BenchPlan['operations'],
-  problems: ConfigurationProblem[],
-): Threshold[] {
-  const names = operations.map(({ name }) => name);
-  return texts.flatMap((text) => {
-    const threshold = parseThreshold(text);
-    const found = { path: 'thresholds', found: text };
-    if (typeof threshold === 'string') {
-      problems.push({ ...found, message: threshold, expected: 'for example get.p99 < 5ms' });
-      return [];
-    }
-    const { operation } = threshold.metric;
-    if (operation === null || names.includes(operation)) return [threshold];
-    const nearest = nearestName(operation, names);
-    problems.push({
-      ...found,
-      message: `"${text}" has the unknown operation "${operation}"${suggestion(operation, names)} This run has: ${names.join(', ')}`,
-      expected: `one of ${names.join(', ')}`,
-      ...(nearest === undefined ? {} : { nearest }),
-    });
-    return [];
-  });
 }
 
 function readDriverOptions(

@@ -1,11 +1,13 @@
 // Describes a plan's load for the start of a run and for `rkv bench check`.
-import { formatDurationMs } from '../../results/text/formats.js';
+import { counted } from '../../results/format.js';
+import { formatDurationMs, formatEndpoint } from '../../results/text/formats.js';
 import type { OperationOrder } from '../workload/generators/index.js';
 import { isConstant, type LoadMode } from '../workload/schedule/index.js';
 import type { BenchPlan } from './bench-plan.js';
 
 /** Returns text such as `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */
 export function describeLoad(plan: BenchPlan): string {
+  if (plan.groups !== undefined) return `${describePhases(plan)}, groups ${describeGroups(plan).join(', ')}`;
   const workers = describeWorkers(plan);
   const mix = plan.operations.map((one) => describeOperation(one, plan)).join(' / ');
   if (plan.trace !== undefined) {
@@ -15,6 +17,21 @@ export function describeLoad(plan: BenchPlan): string {
     return `${workers}, ${what}${speed === 1 ? '' : ` (speed ${speed})`}, ${mix}`;
   }
   return `${workers}, ${describeMode(plan.mode)}, ${describePhases(plan)}, ${mix}`;
+}
+
+/** Returns text such as `report (1 worker, 1/s, constant arrivals, from 20s, for 20s)` for each group. */
+export function describeGroups({ groups = [] }: BenchPlan): string[] {
+  return groups.map(({ name, load, startMs, durationMs, reconnectAfter }) => {
+    const parts = [
+      counted(load.concurrentWorkers, 'worker'),
+      load.operations.length === 0 ? 'sends nothing' : describeMode(load.mode),
+      ...(startMs === undefined ? [] : [`from ${formatDurationMs(startMs)}`]),
+      ...(durationMs === undefined ? [] : [`for ${formatDurationMs(durationMs)}`]),
+      ...(reconnectAfter === undefined ? [] : [`reconnects after ${counted(reconnectAfter, 'operation')}`]),
+      ...(load.endpoints === undefined ? [] : [`at ${load.endpoints.map(formatEndpoint).join(' and ')}`]),
+    ];
+    return `${name} (${parts.join(', ')})`;
+  });
 }
 
 /** Returns text such as `10 workers`. If the run ends during ramp-up, it says how many workers start. */

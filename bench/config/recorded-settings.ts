@@ -1,10 +1,13 @@
 // One entry for each field of `config` in results.json: how it is written from the plan, whether the workload hash
 // covers it, how a comparison shows it, and what a replay does with it. A field or a flag without an entry does not
 // compile. The hash of a sweep covers these fields in this order, so a new field must be undefined unless it is set.
+
 import { redactOptions } from '../../platform/redact.js';
 import type { Results } from '../../results/schema.js';
+import { formatEndpoint } from '../../results/text/formats.js';
 import { describeSpec, type GeneratorSpec } from '../workload/generators/index.js';
 import type { BenchPlan } from './bench-plan.js';
+import { groupsOf } from './client-groups.js';
 import { describeMode } from './describe-load.js';
 import { type BenchFlags, type FlagName, modeFlags } from './flags.js';
 import { redactedCommands, redactFault, withWrittenCommand } from './redact-plan.js';
@@ -62,7 +65,7 @@ const table = {
   mode: { flags: modeFlags, write: (plan) => plan.mode.kind, compared: 'no', replay: 'derived' },
   schedule: {
     flags: ['arrival', 'atLimit', 'lateAfter'],
-    write: ({ mode }) => (mode.kind === 'rate' ? mode.schedule : null),
+    write: ({ mode, groups }) => (mode.kind === 'rate' && groups === undefined ? mode.schedule : null),
     compared: {
       name: 'rate',
       // `lead` is the part of a rate profile that runs during the warm-up, so it is not compared.
@@ -291,6 +294,16 @@ const table = {
     compared: 'each key',
     replay: { restore: driverOptionsInput },
   },
+  groups: {
+    flags: [],
+    write: (plan): Config['groups'] => plan.groups && groupConfigs(plan),
+    hashed: (plan): object => ({
+      groups: plan.groups && groupsOf(plan).map((one) => hashedSettings(one.plan)),
+    }),
+    compared: { name: 'groups', value: (config) => groupLoads(config) },
+    // A replay refuses a run with groups.
+    replay: 'derived',
+  },
   // The run adds these two, because they are not in the plan.
   workloadHash: { flags: [], write: () => undefined, compared: 'no', replay: 'derived' },
   strict: { flags: ['strict'], write: () => undefined, compared: 'no', replay: 'warn' },
@@ -325,6 +338,33 @@ export const recordedSettings = Object.entries(complete) as [field: keyof Config
 export function configOf(plan: BenchPlan): Config {
   const fields = recordedSettings.map(([field, { write }]) => [field, write(plan)]);
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined)) as Config;
+}
+
+/** Returns what the workload hash covers of a plan. */
+export function hashedSettings(plan: BenchPlan): object {
+  return Object.assign({}, ...recordedSettings.map(([, { hashed }]) => hashed?.(plan)));
+}
+
+function groupConfigs(plan: BenchPlan): Config['groups'] {
+  const configs = groupsOf(plan).map(({ name, plan: own }, index) => {
+    const { startMs, durationMs, reconnectAfter, load } = plan.groups![index]!;
+    const {
+      warmUpSeconds: _,
+      coolDownSeconds: _coolDown,
+      cluster: _cluster,
+      faults: _faults,
+      ...config
+    } = configOf(own);
+    const [startSeconds, durationSeconds] = [startMs, durationMs].map((ms) => ms && ms / 1000);
+    const endpoints = load.endpoints?.map(formatEndpoint);
+    return [name, { ...config, startSeconds, durationSeconds, reconnectAfter, endpoints }];
+  });
+  return Object.fromEntries(configs);
+}
+
+/** Two sides of a comparison are expected to have different addresses. */
+function groupLoads({ groups = {} }: Config): object {
+  return Object.entries(groups).map(([name, { endpoints: _, driver: __, ...load }]) => [name, load]);
 }
 
 export function withUnit(value: number | null | undefined, unit: string): string | undefined {

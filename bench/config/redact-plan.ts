@@ -37,6 +37,15 @@ export function redactPlan(plan: BenchPlan): object {
     serverMetrics: redactStrings(plan.serverMetrics),
     sinks: plan.sinks.map((sink) => ('url' in sink ? redactStrings(sink) : sink)),
     driverOptions: redactOptions(plan.driverOptions),
+    groups: plan.groups?.map(({ load, ...group }) => ({
+      ...group,
+      load: {
+        ...load,
+        operations: load.operations.map(operation),
+        preload: load.preload && operation(load.preload),
+        driverOptions: redactOptions(load.driverOptions),
+      },
+    })),
   };
 }
 

@@ -383,7 +383,39 @@ const settingsByFlag = {
   ...loginSettings,
 };
 
-export const benchConfigSchema = z.strictObject({ ...settings, ...settingsByFlag });
+const runSchema = z.strictObject({ ...settings, ...settingsByFlag });
+
+/** The settings of a run that a client group can override. */
+const loadKeys = [
+  ...(['workers', 'concurrentWorkers', 'threads', 'connections', 'busyPoll'] as const),
+  ...(['mode', 'ratePerWorker', 'stages', 'arrival', 'atLimit', 'lateAfter', 'thinkTime', 'rampUp'] as const),
+  ...(['workload', 'operations', 'commands', 'command', 'outcomes', 'outcome', 'order', 'preload'] as const),
+  ...(['keyGenerator', 'keyPrefix', 'ttl', 'valueGenerator', 'randomSeed'] as const),
+  ...(['valueGeneratorBlobFile', 'valueGeneratorSourceSize', 'timeout', 'retries', 'retryOn'] as const),
+  ...(['endpoint', 'endpoints', 'login', 'user', 'passwordFile', 'tls', 'driverOptions'] as const),
+];
+
+const group = runSchema
+  .pick(Object.fromEntries(loadKeys.map((key) => [key, true])) as Record<(typeof loadKeys)[number], true>)
+  .extend({
+    /** Operations per second, `max` for a closed loop, or 0 to leave the group out. */
+    rate: z
+      .union([z.literal(0), modeByFlag.rate.unwrap()], {
+        error: 'is not a number of operations per second, or max',
+      })
+      .optional(),
+    /** When the group starts, counted from the end of the warm-up. By default, it also runs in the warm-up. */
+    start: durationOrZeroMs.optional(),
+    /** How long the group runs. By default, it runs until the run ends. */
+    duration: longDurationMs.optional(),
+    /** Each worker opens a new connection after this many operations. The time is reported as `connect`. */
+    reconnectAfter: count.optional(),
+  });
+
+export const benchConfigSchema = runSchema.extend({
+  /** Loads that run side by side, keyed by name. Each inherits the settings above. See docs/reference/groups.md. */
+  groups: z.record(name, group).optional(),
+});
 
 /** A benchmark configuration. Every key is optional. */
 export type BenchConfigInput = z.input<typeof benchConfigSchema>;

@@ -2,12 +2,11 @@
 // regardless of the store and its speed.
 import { createHash } from 'node:crypto';
 import type { BenchPlan } from './bench-plan.js';
-import { recordedSettings } from './recorded-settings.js';
+import { hashedSettings } from './recorded-settings.js';
 
 /** Returns a hexadecimal SHA-256. `fileDigests` maps each file that a generator reads to its digest. */
 export function workloadHash(plan: BenchPlan, fileDigests: Readonly<Record<string, string>>): string {
-  const deciding = { files: Object.values(fileDigests) };
-  for (const [, { hashed }] of recordedSettings) Object.assign(deciding, hashed?.(plan));
+  const deciding = { files: Object.values(fileDigests), ...hashedSettings(plan) };
   return createHash('sha256').update(canonical(deciding)).digest('hex');
 }
 

@@ -205,3 +205,15 @@ function sumOf(counts: readonly number[], from: number, to: number): number {
   for (let at = Math.max(0, from); at < Math.min(to, counts.length); at++) sum += counts[at]!;
   return sum;
 }
+
+/** Returns counts from `SliceCounts.take` with `by` added to each operation's index. */
+export function withShiftedOperations(slices: Float64Array, by: number): Float64Array {
+  return slices.map((value, at) =>
+    at % sliceNumbers === 4 && slices[at - 4] === unservedRow ? value + by : value,
+  );
+}
+
+/** Returns counts from `SliceCounts.take` that keep only the failures and stalls. */
+export function withoutSuccesses(slices: Float64Array): Float64Array {
+  return slices.map((value, at) => (at % sliceNumbers === 1 && slices[at - 1] !== unservedRow ? 0 : value));
+}

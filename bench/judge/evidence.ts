@@ -1,7 +1,9 @@
 // Decides what a run proves. Thresholds, searches, comparisons, sweeps and trends all apply one rule: a flaw
 // blocks a conclusion only if it could have produced that conclusion. A saturated generator, for example,
 // cannot support "the store is this slow", but it can support "the store is at least this fast".
+
 import type { Flaw, FlawEffect } from '../../results/flaws.js';
+import { isPartOf, scopeOf } from '../../results/metric-scope.js';
 import { isLatency } from '../../results/metrics.js';
 import type { Results } from '../../results/schema.js';
 import { groupOf, isHigherBetter, type Metric, metricValue } from '../statistics/metric.js';
@@ -26,7 +28,9 @@ export interface Claim {
 /** The rule itself. `value` is the measured value of the claim's metric. */
 export function couldProduce(flaw: Flaw, claim: Claim, value: number | undefined): boolean {
   const { metric, bound } = claim;
-  if (flaw.operation !== undefined && ![null, flaw.operation].includes(metric.operation)) return false;
+  const [flawed, judged] = [flaw.operation, metric.operation];
+  if (flawed !== undefined && judged !== null && !isPartOf(flawed, judged) && !isPartOf(judged, flawed))
+    return false;
   const isExcuse = flaw.cause === 'generator' || flaw.cause === 'machine';
   if (claim.is === 'bad' && !claim.isReference && !isExcuse) return false;
   const harmless = (claim.is === 'good') === isHigherBetter(metric) ? 'too-low' : 'too-high';
@@ -44,7 +48,11 @@ function canMove({ upToFactor, upToMs }: FlawEffect, value: number, bound: numbe
 }
 
 /** Returns the flaws of the run that could have produced the claim. The run supports the claim if there are none. */
-export function blockingFlaws(results: Results, claim: Claim, given: Limits): Flaw[] {
+export function blockingFlaws(results: Results, asked: Claim, given: Limits): Flaw[] {
+  const claim = {
+    ...asked,
+    metric: { ...asked.metric, operation: scopeOf(results, asked.metric.operation) },
+  };
   const { metric, bound } = claim;
   const measured = (one: Metric): number | undefined => {
     const value = metricValue(results, one);

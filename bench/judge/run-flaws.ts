@@ -1,7 +1,9 @@
 // Lists the flaws of a stored run: those of its verdict, and those that follow from its counts and depend on a
 // command's limits. This is the only place that reads the text of a verdict, for results that have no codes.
+
 import type { Flaw, FlawEffect } from '../../results/flaws.js';
 import { counted, oneLine, percent, percentileShares } from '../../results/format.js';
+import { isPartOf, scopeOf, statisticsOf } from '../../results/metric-scope.js';
 import { isLatency } from '../../results/metrics.js';
 import type { OperationStatistics, Results } from '../../results/schema.js';
 import { isLowerBound } from '../../results/unanswered.js';
@@ -30,7 +32,7 @@ import type { Limits } from './limits.js';
 export function flawsOf(results: Results, limits: Limits, metric?: Metric): Flaw[] {
   const flaws = [
     ...(results.verdict.flaws ?? reconstructedFlaws(results)),
-    ...errorFlaws(results, limits, metric?.operation ?? null),
+    ...errorFlaws(results, limits, scopeOf(results, metric?.operation ?? null)),
     ...(metric === undefined ? [] : sampleFlaws(results, limits, metric)),
   ];
   const hitRatio = Number(metricValue(results, wholeRunMetric('hit_ratio')));
@@ -88,7 +90,8 @@ function errorFlaws(
   const isTotalFine = !(shareOf(total) > limits.errorShareMax);
   return Object.entries(operations).flatMap(([operation, own]) => {
     const share = shareOf(own);
-    const isMinor = isTotalFine && operation !== judged && share <= operationErrorShareMax;
+    const isMinor =
+      isTotalFine && (judged === null || !isPartOf(operation, judged)) && share <= operationErrorShareMax;
     if (isMinor || !(share > limits.errorShareMax)) return [];
     return flaw('errors', {
       problem: `${percent(share)} of ${operation} operations failed`,
@@ -126,7 +129,7 @@ function readingFlaws(results: Results, metric: Metric): Flaw[] {
 
 function sampleFlaws(results: Results, limits: Limits, metric: Metric): Flaw[] {
   const { name, operation, time, statistic } = metric;
-  const own = operation === null ? results.total : results.operations[operation];
+  const own = statisticsOf(results, operation);
   if (own === undefined) return [];
   if (own.ok + own.failed === 0) return [{ ...noOperations, problem: 'no operation ran' }];
   if (!isLatency(statistic)) return readingFlaws(results, metric);

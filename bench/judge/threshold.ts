@@ -5,6 +5,7 @@ import { parseDurationMs, readNumber, readRate } from '../../platform/numbers.js
 import type { CheckOutcome } from '../../results/checks.js';
 import type { Flaw } from '../../results/flaws.js';
 import { counted } from '../../results/format.js';
+import { scopeOf, statisticsOf } from '../../results/metric-scope.js';
 import type { MetricUnit } from '../../results/metrics.js';
 import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
 import { isLowerBound, unansweredCount } from '../../results/unanswered.js';
@@ -101,7 +102,7 @@ export function checkThreshold(
     measured,
   });
   if (typeof value === 'string') return result('inconclusive', value);
-  const statistics = metric.operation === null ? results.total : results.operations[metric.operation]!;
+  const statistics = statisticsOf(results, metric.operation)!;
   const { ok, failed } = statistics;
   if (ok === 0 && failed > 0 && unitOf(metric.statistic) === 'ms')
     return result('failed', `all ${counted(failed, 'operation')} failed`);
@@ -112,7 +113,7 @@ export function checkThreshold(
     );
   const measured = describeValue(results, statistics, metric, value);
   const [flaw] = thresholdBlockers(results, threshold, given).filter(
-    (one) => !areErrorsAccepted(one, threshold, others),
+    (one) => !areErrorsAccepted(results, one, threshold, others),
   );
   if (flaw === undefined) return result(isWithin(value, threshold) ? 'passed' : 'failed', measured);
   return result('inconclusive', `${measured}, but ${flaw.problem}. ${flaw.advice}`);
@@ -132,6 +133,7 @@ export function thresholdBlockers(results: Results, threshold: Threshold, given:
 }
 
 function areErrorsAccepted(
+  results: Results,
   { code, operation }: Flaw,
   { metric }: Threshold,
   others: readonly Threshold[],
@@ -141,7 +143,9 @@ function areErrorsAccepted(
     others.some(
       (one) =>
         one.metric.statistic === 'errors' &&
-        [null, metric.operation, operation].includes(one.metric.operation),
+        [null, scopeOf(results, metric.operation), operation].includes(
+          scopeOf(results, one.metric.operation),
+        ),
     )
   );
 }

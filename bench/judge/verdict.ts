@@ -39,8 +39,8 @@ export function verdictOf(input: VerdictInput): Verdict {
 }
 
 /** Returns the verdict on a run in progress, or null while it is too short to judge. */
-export function runningVerdictOf(input: VerdictInput): Verdict | null {
+export function runningVerdictOf(input: VerdictInput, judge = verdictOf): Verdict | null {
   const isEarly = tooSmallFlaws(input).length > 0;
-  const verdict = verdictOf({ ...input, isRunning: true });
+  const verdict = judge({ ...input, isRunning: true });
   return isEarly && verdict.kind === 'VALID' ? null : verdict;
 }

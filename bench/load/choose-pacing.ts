@@ -15,6 +15,7 @@ export function localServers({ endpoints, machine }: Pick<LoadPlan, 'endpoints' 
   const local = endpoints.filter(({ host }) => localHostPattern.test(host));
   return Math.max(
     machine?.startedServers ?? 0,
+    machine?.localServers ?? 0,
     new Set(local.map(({ host, port }) => `${host} ${port}`)).size,
   );
 }

@@ -115,11 +115,15 @@ export class LoadLoop {
 
   /** Starts the workers from `first` on, either all at once or gradually during a ramp-up. */
   #startFrom(first: number): void {
-    const { mode, workerIds, concurrentWorkers } = this.#options.plan;
+    const { mode, workerIds, concurrentWorkers, role } = this.#options.plan;
+    if (role?.isIdle) return;
+    // The schedule of an open loop already begins at its group's start.
+    const fromUs = mode.kind === 'max' ? (role?.startMs ?? 0) * 1000 : 0;
     const rampUs = mode.kind === 'max' ? (mode.rampUpMs ?? 0) * 1000 : 0;
-    const startUs = (worker: number): number => (rampUs * (workerIds[worker]! - 1)) / concurrentWorkers;
+    const startUs = (worker: number): number =>
+      fromUs + (rampUs * (workerIds[worker]! - 1)) / concurrentWorkers;
     let end = first;
-    while (end < workerIds.length && (rampUs === 0 || startUs(end) <= this.nowUs)) end++;
+    while (end < workerIds.length && (fromUs + rampUs === 0 || startUs(end) <= this.nowUs)) end++;
     if (end > first) this.#hooks.start(first, end);
     this.#hasStartedAll = end === workerIds.length;
     if (this.#hasStartedAll || this.isEnding) return;

@@ -2,6 +2,7 @@
 // so that they can be sent to a thread or to another machine.
 
 import type { Routes } from '../../drivers/wire/routes.js';
+import type { GroupRole } from '../config/client-groups.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { ValueDefect, ValueScope } from '../verify/index.js';
 import type { Outcomes } from '../workload/custom-commands/outcomes.js';
@@ -20,6 +21,9 @@ export interface LoadPlan {
   threads: number;
   /** The zero-based index of this thread. */
   thread: number;
+  /** Set only in a client group. `thread` then counts within the group, and `runThread` within the run. */
+  role?: GroupRole;
+  runThread?: number;
   mode: LoadMode;
   operations: PlannedOperation[];
   /** Overrides how replies are counted. An operation's own rules take precedence. */
@@ -58,7 +62,13 @@ export interface LoadPlan {
   /** Whether busy polling is allowed. */
   busyPoll: boolean;
   /** The load threads and the servers started by rkv that share this thread's machine. */
-  machine?: { loadThreads: number; startedServers: number };
+  machine?: {
+    loadThreads: number;
+    startedServers: number;
+    /** These describe all client groups together, and are omitted without groups. */
+    localServers?: number;
+    hasFastLoad?: boolean;
+  };
   /** Whether to send a sample for every successful operation. */
   raw: boolean;
   /** Whether to record operations and their times for replay. */

@@ -67,6 +67,7 @@ function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
     concurrentWorkers: 4,
     threads: 1,
     thread: 0,
+    role: {},
     mode: {
       kind: 'rate',
       schedule: {

@@ -115,7 +115,7 @@ export class MeasuredRun {
       events: {
         onOperations: (report) => this.#verification?.add(report),
         onWindow: (thread, window) => parts.collector!.add(thread, window),
-        onSamples: (samples) => parts.files!.samples(samples),
+        onSamples: (samples, thread) => parts.collector!.samples(thread, samples),
         onTrace: (thread, chunk) => parts.files!.trace!.append(thread, chunk),
       },
       host,

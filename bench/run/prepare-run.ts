@@ -3,6 +3,7 @@
 
 import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { type BenchPlan, driverNameOf, resolveStorePlan } from '../config/bench-plan.js';
+import { groupsOf } from '../config/client-groups.js';
 import { readFlags } from '../config/config-layer.js';
 import type { Driver } from '../config/driver.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
@@ -74,7 +75,7 @@ export async function prepareRun(
     throw new ConfigurationError(problems);
   const notes = [
     ...fromFile.notes,
-    ...prefixNotes(plan, found.driver),
+    ...groupsOf(plan).flatMap((group) => prefixNotes(group.plan, found.driver)),
     ...setupNotes(plan, found.driver),
     ...pathNotes(plan),
     ...launch!.notes,

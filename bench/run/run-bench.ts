@@ -1,6 +1,7 @@
 // Runs a plan from start to finish. It sets up servers, agents and preloaded records, and delegates the load
 // to MeasuredRun. Servers that it started are always stopped.
 
+import { withDriverOptions } from '../config/client-groups.js';
 import { needProxy } from '../faults/planned-fault.js';
 import type { RemoteAgents } from '../load/agents/index.js';
 import { type LoadHost, localHost } from '../load/load-threads.js';
@@ -17,7 +18,7 @@ import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js
 import { writeResults } from './run-files.js';
 import { RunVerification } from './run-verification.js';
 import type { OverwritePause } from './store-data/overwrite-pause.js';
-import { StoreData } from './store-data/store-data.js';
+import { RunData } from './store-data/run-data.js';
 import { warmUpServers } from './warm-up-servers.js';
 
 /** Makes a run take turns with others. `host` runs only the measured load, and not the preload or the cleanup. */
@@ -67,8 +68,8 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
       if (agents === undefined) return undefined;
     }
     const host = agents ?? localHost;
-    const driverOptions = found.driver.resolveSettings?.(plan.driverOptions) ?? plan.driverOptions;
-    const served = { ...plan, driverOptions, endpoints: store?.endpoints ?? plan.endpoints };
+    const resolved = withDriverOptions(plan, (given) => found.driver.resolveSettings?.(given) ?? given);
+    const served = { ...resolved, endpoints: store?.endpoints ?? plan.endpoints };
     slices?.onStore(store);
     // The probe follows the wall clock, on which the warm-ups of all loads pass before the measurement.
     const probed = { ...served, warmUpMs: plan.warmUpMs * (slices?.host.sharedBy ?? 1) };
@@ -76,7 +77,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     await storeProbe.measureFresh();
     const unmeasured = { plan: served, driver: found.reference, host, signal, note };
     const verification = plan.verify && new RunVerification(plan.verify);
-    const data = new StoreData({
+    const data = new RunData({
       ...unmeasured,
       found,
       onWrites,
@@ -132,7 +133,7 @@ async function measure(
 
 /** Prepares the store, runs the load, and then cleans up even if the load failed. */
 async function withStoreData(
-  data: StoreData,
+  data: RunData,
   note: (line: string) => void,
   run: () => Promise<RunOutcome | undefined>,
 ): Promise<RunOutcome | undefined> {

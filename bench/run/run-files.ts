@@ -12,6 +12,7 @@ import {
   type PercentileRow,
 } from '../../results/tables.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { hasServiceTimes } from '../config/client-groups.js';
 import { concludeRun } from '../judge/conclude-run.js';
 import type { ThreadReport } from '../load/load-plan.js';
 import {
@@ -82,7 +83,7 @@ export class RunFiles {
     this.folder = path;
     this.#operations = plan.operations.map(({ name }) => name);
     const isOpen = plan.mode.kind === 'rate';
-    this.#hasService = isOpen || plan.retries.max > 0;
+    this.#hasService = hasServiceTimes(plan);
     this.#tables = new WindowTables(path, this.#operations, { hasService: this.#hasService });
     this.#schedule = isOpen ? new ScheduleFile(path) : undefined;
     this.#measurements = new MeasurementsFile(path);

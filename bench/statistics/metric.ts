@@ -3,6 +3,7 @@
 
 import type { MetricGroup } from '../../results/flaws.js';
 import { formatRate, isSupported } from '../../results/format.js';
+import { scopeOf, scopeProblem, statisticsOf } from '../../results/metric-scope.js';
 import {
   isLatency,
   type LatencyName,
@@ -38,7 +39,7 @@ type Reader = (
 const readers: Readonly<Record<Exclude<StatisticName, LatencyName>, Reader>> = {
   rate: ({ opsPerSecond }) => opsPerSecond,
   errors: ({ ok, failed }) => ratioOf(failed, ok + failed),
-  hit_ratio: (_, results, name) => hitRatio(results, name),
+  hit_ratio: (_, results, name) => hitRatio(results, scopeOf(results, name)),
   bytes_per_second: (_, { store, run }) => {
     const { receivedBytes = 0, sentBytes = 0 } = store?.totals ?? {};
     // Some compatible servers report byte counters that never increase.
@@ -98,9 +99,8 @@ export function doubtsAbout(results: Results, metric: Metric): Omit<Reading, 'va
 
 function read(results: Results, metric: Metric): ReturnType<Reader> {
   const { operation, time, statistic } = metric;
-  const statistics = operation === null ? results.total : results.operations[operation];
-  if (statistics === undefined)
-    return `the run has no operation "${operation}"; it has ${Object.keys(results.operations).join(', ')}`;
+  const statistics = statisticsOf(results, operation);
+  if (statistics === undefined) return scopeProblem(results, operation!);
   if (!isLatency(statistic)) return readers[statistic](statistics, results, operation);
   const value = latenciesOf(statistics, time)?.[statistic];
   if (!isLowerBound(statistics, metric)) return value;
@@ -119,7 +119,7 @@ function latenciesOf(statistics: OperationStatistics, time: Metric['time']): Lat
 
 /** Returns the number of latencies behind a metric. */
 export function sampleCount(results: Results, { operation, time }: Metric): number {
-  const statistics = operation === null ? results.total : results.operations[operation];
+  const statistics = statisticsOf(results, operation);
   return (statistics && latenciesOf(statistics, time)?.count) ?? 0;
 }
 
@@ -186,10 +186,11 @@ const readNames = /^(get|get_own_puts|get_or_put|read|getex|getdel|hget|gets|gat
  * Returns the share of successful reads that found a value. For the whole run, only operations that are known
  * to be reads count. A custom command or a sequence of steps also counts if `only` names it.
  */
-function hitRatio({ config, operations }: Results, only: string | null): number | undefined {
+function hitRatio({ config, operations, groups }: Results, only: string | null): number | undefined {
   let [reads, misses] = [0, 0];
   for (const { name, operation = name, command, steps, outcomes } of config.operations) {
-    if (only !== null && name !== only) continue;
+    const isInGroup = groups?.some((group) => group.name === only && group.operations.includes(name));
+    if (only !== null && name !== only && !isInGroup) continue;
     // A read of several keys counts once for each key.
     const { lookups = 0, lookupMisses = 0 } = operations[name] ?? {};
     [reads, misses] = [reads + lookups, misses + lookupMisses];
@@ -197,7 +198,7 @@ function hitRatio({ config, operations }: Results, only: string | null): number 
     const isCustom = command !== undefined || steps !== undefined;
     const verb = command === undefined ? operation : ([command].flat(2)[0]?.trim().split(/\s/)[0] ?? '');
     const isRead = steps === undefined && readNames.test(verb);
-    if (!isRead && !(isCustom && only !== null)) continue;
+    if (!isRead && !(isCustom && only === name)) continue;
     // If the configuration counts misses as another outcome, the results cannot distinguish misses from hits.
     if ((outcomes?.missing ?? config.outcomes?.missing ?? 'missing') !== 'missing') return undefined;
     reads += operations[name]?.ok ?? 0;

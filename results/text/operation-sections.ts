@@ -1,8 +1,10 @@
 // The sections of a run's report on its operations: their counts and latencies, their errors, and their schedule.
+
 import { counted, formatRate, isSupported, oneLine, type Percentile, percent } from '../format.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../schema.js';
 import { unansweredNotes } from '../unanswered.js';
 import { formatCount, formatLatencyMs, formatPercentileMs } from './formats.js';
+import { besideNotes, besideRows, groupFacts, groupRows } from './group-sections.js';
 import { missAdvice } from './miss-advice.js';
 import {
   type Column,
@@ -38,19 +40,21 @@ interface Named extends OperationStatistics {
 export function operationsSection(results: Results): Section {
   const { operations, total, config } = results;
   const own = Object.entries(operations).map(([name, statistics]) => ({ ...statistics, name }));
-  const named = own.length === 1 ? own : [...own, { ...total, name: 'all' }];
+  const named = own.length === 1 ? own : [...own, ...groupRows(results), { ...total, name: 'all' }];
   const service = tableOf(named, [nameColumn, ...latencies(named, (one) => one.serviceTimeMs)]);
   return {
     title: 'Operations',
     parts: [
       withIntervals(responseTable(named, total), results),
+      { ...responseTable(besideRows(results), total), title: 'With and without other groups' },
+      ...besideNotes(results),
       ...unansweredNotes(results).map((note) => ({ note, isWarning: true })),
       ...own.flatMap(lookupNotes),
       ...missNotes(results),
       ...retryNotes(total),
       ...(results.intervals === undefined ? [] : [{ note: intervalsNote, isDetail: true }]),
       ...indexNotes(config),
-      ...(config.mode === 'rate'
+      ...(config.mode === 'rate' || results.groups?.some(({ schedule }) => schedule !== null)
         ? [{ ...service, title: 'Service times (from sending the request)', isDetail: true }]
         : []),
       failedTable(own),
@@ -198,6 +202,7 @@ export function errorsSection({ errors }: Results): Section {
 /** Says what the latencies include, which depends on how the load was offered. */
 export function loadSection(results: Results): Section {
   const { schedule } = results;
+  if (results.groups !== undefined) return { title: 'Load', parts: groupFacts(results) };
   if (schedule == null) {
     const text = 'latencies exclude queueing (coordinated omission); see --rate';
     return { title: 'Load', parts: [{ name: 'Closed loop', text }] };

@@ -120,6 +120,10 @@ function spansOf({ run, config }: Results): { durationMs: number; warmUpMs: numb
  */
 export async function prepareReplay(results: Results, given: RunArguments): Promise<PreparedRun> {
   const { config } = results;
+  if (config.groups !== undefined)
+    throw new ConfigurationError(
+      'a run with groups cannot be replayed; use bench run with its configuration, which generates the same operations',
+    );
   if (config.trace !== undefined)
     throw new ConfigurationError(
       `this run replayed a trace, so its operations cannot be generated from the seed; use --trace ${config.trace.file}`,

@@ -1,7 +1,9 @@
 // Compares error rates, which need a separate statistical test for two reasons. They are often zero, so their
 // ratio is undefined. Errors also come in bursts, so a binomial test on the counts alone would flag every
 // flaky store.
+
 import { percent } from '../../../results/format.js';
+import { statisticsOf } from '../../../results/metric-scope.js';
 import type { Results } from '../../../results/schema.js';
 import { mean, proportionInterval, unbounded } from '../../statistics/significance.js';
 import { type ComparisonRules, defaultMargin, type MetricComparison } from './comparison.js';
@@ -31,7 +33,7 @@ interface ErrorCounts {
 /** Counts the errors of one operation, or of all operations if it is null. */
 export function errorCounts(runs: readonly Results[], operation: string | null): ErrorCounts {
   const counts = runs
-    .flatMap(({ total, operations }) => (operation === null ? total : (operations[operation] ?? [])))
+    .flatMap((results) => statisticsOf(results, operation) ?? [])
     .filter(({ ok, failed }) => ok + failed > 0);
   const failed = counts.reduce((sum, run) => sum + run.failed, 0);
   const attempted = counts.reduce((sum, run) => sum + run.ok, failed);

@@ -1,8 +1,10 @@
 // Compares throughput and latency. It works on logarithms, so an effect is a ratio and "twice as slow" weighs as much as
 // "twice as fast". A difference is significant only if two methods agree: the permutation test, which limits false positives
 // for any distribution, and the t interval.
+
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
 import { percent } from '../../../results/format.js';
+import { statisticsOf } from '../../../results/metric-scope.js';
 import { isLatency } from '../../../results/metrics.js';
 import type { Results } from '../../../results/schema.js';
 import { isLowerBound } from '../../../results/unanswered.js';
@@ -95,7 +97,7 @@ export function missingValue(a: Side, b: Side, metric: Metric): string | undefin
 function matchesHistograms(results: Results, metric: Metric): boolean {
   const { operation, time, statistic } = metric;
   if (!isLatency(statistic)) return true;
-  const own = operation === null ? results.total : results.operations[operation];
+  const own = statisticsOf(results, operation);
   if (own === undefined || isLowerBound(own, metric)) return false;
   const successful = (time === 'service' ? own.serviceTimeMs : own.responseTimeMs)?.[statistic];
   return Math.abs(Number(metricValue(results, metric)) / Number(successful) - 1) < 0.01;

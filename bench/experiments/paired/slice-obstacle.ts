@@ -21,6 +21,7 @@ const durationMsMin = windowsPerRun * sliceMsMin;
 
 const impossible: readonly Rule[] = [
   ['the load has faults', ({ plan }) => plan.faults.length > 0],
+  ['the load has client groups', ({ plan }) => plan.groups !== undefined],
   ['the load is a trace', ({ plan }) => plan.trace !== undefined],
   ['agents generate the load', ({ plan }) => plan.agents !== undefined],
   ['the load is verified or recorded', ({ plan }) => plan.verify !== undefined || plan.record || plan.raw],

@@ -33,7 +33,7 @@ export class AgentWatch {
 
   opened(plan: LoadPlan): void {
     this.#plan = plan;
-    this.#threads.add(plan.thread + 1);
+    this.#threads.add((plan.runThread ?? plan.thread) + 1);
     this.#workers += plan.workerIds.length;
   }
 
@@ -78,6 +78,6 @@ export class AgentWatch {
     if (share === 0) return;
     const spanMs = window.toMs - window.fromMs;
     this.#loopDelays.add(window.thread, spanMs);
-    this.#busyShares.add(plan.thread, window.thread.busyShare, share * spanMs);
+    this.#busyShares.add(plan.runThread ?? plan.thread, window.thread.busyShare, share * spanMs);
   }
 }

@@ -199,8 +199,11 @@ export class RemoteAgents implements LoadHost {
 }
 
 /** The index of the agent that runs a load thread. */
-export function agentOf({ thread }: Pick<LoadPlan, 'thread'>, agents: number): number {
-  return thread % agents;
+export function agentOf(
+  { thread, runThread }: Pick<LoadPlan, 'thread' | 'runThread'>,
+  agents: number,
+): number {
+  return (runThread ?? thread) % agents;
 }
 
 /** Agents on one machine may have the same name, so duplicates get a number. */

@@ -4,6 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { PageActivity, PageRun } from '../../../charts/page/page-run.js';
 import type { Topology } from '../../../results/fault-schema.js';
 import type { Verdict } from '../../../results/schema.js';
+import { groupAnnotations } from '../../config/client-groups.js';
 import { describeLoad } from '../../config/describe-load.js';
 import type { FaultOutcome } from '../../faults/fault-runner.js';
 import { LiveRun } from './live-run.js';
@@ -81,7 +82,7 @@ export class LivePage implements RunWatch {
       verdict: null,
       cluster: null,
       files: [],
-      annotations: phaseSpans(plan),
+      annotations: [...phaseSpans(plan), ...groupAnnotations(plan)],
       ...(watched.addFault && { faultChoices: pageChoices(plan) }),
     });
     if (plan.cluster !== undefined) void this.#followCluster(plan.endpoints);

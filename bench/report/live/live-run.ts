@@ -99,9 +99,9 @@ function countOperation({ ok, failed, latencies }: WatchedWindow['operations'][n
   return { shown: { ok, failed, p50, p99, max: latencies.maxUs }, counts };
 }
 
-/** Returns the warm-up and cool-down spans, which never change. */
+/** Returns the spans of the warm-up, the cool-down and the groups, which never change. */
 function phaseSpans(run: PageRun | undefined): Annotation[] {
-  return run?.annotations.filter(({ kind }) => kind === 'warm-up' || kind === 'cool-down') ?? [];
+  return run?.annotations.filter(({ kind }) => ['warm-up', 'cool-down', 'group'].includes(kind)) ?? [];
 }
 
 function faultSpans({ fault, state, fromMs, undoneFromMs, toMs }: FaultOutcome): Annotation[] {

@@ -1,5 +1,6 @@
 // `--dry-run`: says what a run would write and what the store holds. It only opens a maintenance connection, because
 // opening the driver for a load may create a table or a bucket.
+
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { oneLine } from '../../../results/format.js';
@@ -7,6 +8,7 @@ import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
 import type { Driver, StoreMaintenance } from '../../config/driver.js';
 import { redactFault } from '../../config/redact-plan.js';
 import { describePlace, isExistingStore, usesOwnTables, withMaintenance } from './inspect-store.js';
+import { dataParts, ofGroup } from './run-data.js';
 import { canListKeys, prefixInUse } from './store-data.js';
 import { describeWrites } from './written-keys.js';
 
@@ -26,8 +28,15 @@ export async function previewRun(plan: BenchPlan, driver: Driver): Promise<RunPr
       fault.kind === 'command' ? [fault.command, ...(fault.undo ? [fault.undo] : [])] : [],
     )
     .map((command) => `A fault runs: ${oneLine(command.join(' '), 200)}`);
+  const parts: RunPreview[] = [];
+  for (const part of dataParts(plan, driver)) parts.push(await previewPart(part.plan, driver, part.group));
+  const lines = [...parts.flatMap((part) => part.lines), ...faults];
+  return { writes: parts.some(({ writes }) => writes), keys: parts[0]!.keys, lines };
+}
+
+async function previewPart(plan: BenchPlan, driver: Driver, group: string): Promise<RunPreview> {
   if (!isExistingStore(plan, driver))
-    return { writes: false, keys: null, lines: [ownStoreLine(plan, driver), ...faults] };
+    return { writes: false, keys: null, lines: [ownStoreLine(plan, driver)] };
   const { place, keys, notes } = await withMaintenance({ plan, driver, isDryRun: true }, (store) =>
     inspect(store, plan, driver),
   ).catch((error: unknown) => {
@@ -37,7 +46,7 @@ export async function previewRun(plan: BenchPlan, driver: Driver): Promise<RunPr
   });
   const where = describePlace(plan, { place, keys });
   const writes = describeWrites(plan, where, driver);
-  const lines = [writes ?? `This run only reads from ${where}.`, ...notes, ...faults];
+  const lines = [ofGroup(writes ?? `This run only reads from ${where}.`, group), ...notes];
   return { writes: writes !== undefined, keys: keys ?? null, lines };
 }
 

@@ -20,7 +20,6 @@ import {
   withMaintenance,
 } from './inspect-store.js';
 import { KeyByKey } from './key-by-key.js';
-import type { OverwritePause } from './overwrite-pause.js';
 import { preloadStore } from './preload.js';
 import { describeWrites } from './written-keys.js';
 
@@ -37,18 +36,15 @@ const deleteMsMax = 10_000;
 /** The first pause between attempts. It doubles each time, because an attempt may scan all keys. */
 const deletePauseMs = 500;
 
-interface StoreDataOptions extends Omit<LoadContext, 'driver'> {
+export interface StoreDataOptions extends Omit<LoadContext, 'driver'> {
   found: FoundDriver;
   note(line: string): void;
-  /** Receives the announcement of which keys will be written. */
-  onWrites(line: string): void;
-  pause?: OverwritePause | undefined;
   /** Set in a verified run, which records what the preload writes. */
   preload?: Pick<LoadContext, 'plan' | 'onOperations'> | undefined;
 }
 
 type ListingStore = Required<Pick<StoreMaintenance, 'findKeys' | 'deleteKeys'>>;
-type Restored = Pick<Results, 'cleanUp' | 'teardownProblem'>;
+export type Restored = Pick<Results, 'cleanUp' | 'teardownProblem'>;
 
 export class StoreData {
   readonly #options: StoreDataOptions;
@@ -65,14 +61,24 @@ export class StoreData {
     this.#context = { ...options, driver: options.found.reference };
   }
 
-  /** Rejects before the first write if the store is unusable or the cleanup would be unsafe. */
-  async prepare(): Promise<void> {
-    const { plan, found, signal, note } = this.#options;
+  /** Rejects if the cleanup would be unsafe. Writes nothing. */
+  async claim(): Promise<void> {
+    const { plan } = this.#options;
     if (plan.cleanUp === true) await this.#claimPrefix(plan.keyPrefix!);
-    if (signal.aborted) return;
-    if (isExistingStore(plan, found.driver) && describeWrites(plan, '', found.driver) !== undefined)
-      await this.#announce();
-    if (signal.aborted) return;
+  }
+
+  /** Describes the writes to a store that was there before, if there are any. Rejects if the store is unusable. */
+  async writes(): Promise<{ line: string; mayHoldData: boolean } | undefined> {
+    const { plan, found } = this.#options;
+    if (!isExistingStore(plan, found.driver) || describeWrites(plan, '', found.driver) === undefined)
+      return undefined;
+    const { mayHoldData, ...contents } = await this.#inspect();
+    return { line: describeWrites(plan, describePlace(plan, contents), found.driver)!, mayHoldData };
+  }
+
+  /** Runs the setup and the preload. */
+  async fill(): Promise<void> {
+    const { plan, signal, note } = this.#options;
     this.#hasBegun = true;
     if (plan.setup !== undefined) {
       const problem = await this.#runCommands(plan.setup, signal);
@@ -93,14 +99,6 @@ export class StoreData {
     if (problem === undefined) return restored;
     note(`teardown: ${problem}`);
     return { ...restored, teardownProblem: problem };
-  }
-
-  async #announce(): Promise<void> {
-    const { plan, found, signal, pause, onWrites } = this.#options;
-    const { mayHoldData, ...contents } = await this.#inspect();
-    const line = describeWrites(plan, describePlace(plan, contents), found.driver)!;
-    if (pause?.isNeeded(plan, mayHoldData)) await pause.wait(line, signal);
-    else onWrites(line);
   }
 
   /** Details that are slow to get are omitted. */
