@@ -100,7 +100,7 @@ const floors: readonly Floor[] = [
   { id: 'floor-500', store: 'redis', rate: 500, percentile: 'p50' },
   { id: 'floor-50000', store: 'redis', rate: 50_000, percentile: 'p50' },
   { id: 'floor-memcached', store: 'memcached', rate: 10_000, percentile: 'p50' },
-  { id: 'floor-http', store: 'http', rate: 10_000, percentile: 'p50' },
+  { id: 'floor-http', store: 'http', rate: 2000, percentile: 'p50' },
 ];
 
 export const latencyFloorFigures: readonly Figure[] = floors.map(floorFigure);
