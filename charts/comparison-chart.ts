@@ -140,7 +140,7 @@ function plot(rows: readonly Effect[], area: FrameArea, tolerance: number | null
   const x = ratioEncoding(domain, [
     ...(rows.some(({ noise }) => noise > 0) ? ['grey: typical run-to-run noise'] : []),
     ...(rows.some(({ limit }) => limit !== undefined)
-      ? [`red: beyond the tolerance of ${percent(tolerance!)}`]
+      ? [`shaded: beyond the tolerance of ${percent(tolerance!)}`]
       : []),
   ]);
   const place = (change: number): number => {

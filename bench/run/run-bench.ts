@@ -21,9 +21,11 @@ import type { OverwritePause } from './store-data/overwrite-pause.js';
 import { RunData } from './store-data/run-data.js';
 import { warmUpServers } from './warm-up-servers.js';
 
-/** Makes a run take turns with others. `host` runs only the measured load, and not the preload or the cleanup. */
+/** Makes a run take turns with others. */
 export interface RunInSlices {
   readonly host: LoadHost;
+  /** Runs the preload and the cleanup, which take no turns. */
+  readonly unmeasuredHost: LoadHost;
   /** Called before the preload, with the store if rkv started it. */
   onStore(store: StartedStore | undefined): void;
 }
@@ -67,7 +69,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
       agents = await reserveAgents({ ...plan.agents, endpoints, driver: found.reference, signal, note });
       if (agents === undefined) return undefined;
     }
-    const host = agents ?? localHost;
+    const host = agents ?? slices?.unmeasuredHost ?? localHost;
     const resolved = withDriverOptions(plan, (given) => found.driver.resolveSettings?.(given) ?? given);
     const served = { ...resolved, endpoints: store?.endpoints ?? plan.endpoints };
     slices?.onStore(store);

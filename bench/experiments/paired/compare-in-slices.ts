@@ -1,7 +1,7 @@
 // Measures pairs in slices until every gated metric is decided, the time is up, or slices prove unsuitable.
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
 import { unusableReason } from '../../judge/evidence.js';
-import { SharedThreads } from '../../load/paired/sliced-load.js';
+import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { formatMetric, type Metric } from '../../statistics/index.js';
 import { pairsMin } from '../../statistics/paired/decide-effect.js';
 import type { Comparison } from '../compare/comparison.js';
@@ -27,8 +27,11 @@ export interface SliceOutcome {
 
 /** Without --max-time, a comparison takes at most this long, or this many pairs if those take longer. */
 export const defaultMaxTime = { ms: 5 * 60_000, pairs: 10 };
-/** After the first pairs, one in this many has a long slice, unless a decision waits for more of them. */
-const longSliceEvery = 4;
+/**
+ * One pair in this many has a long slice. Every pair has one while a decision waits for them, and so do the first
+ * pairs if the stores' processes are unseen.
+ */
+const longSliceEvery = { first: 2, later: 4 };
 
 export async function compareInSlices(series: Series, request: SliceRequest): Promise<SliceOutcome> {
   const { sides, maxTimeMs } = request;
@@ -84,7 +87,10 @@ function nextStep(
   // More pairs cannot make up for a run in which a store did not work.
   if (labels.some((_, side) => unusableReason(pairs.map(({ runs }) => runs[side]!.results)) !== undefined))
     return { kind: 'stop' };
-  if (pairs.length < pairsMin) return { kind: 'measure', hasLongSlice: true };
+  if (pairs.length < pairsMin) {
+    const isSeen = pairs[0]!.runs.every(({ outsideShare }) => outsideShare !== undefined);
+    return { kind: 'measure', hasLongSlice: !isSeen || pairs.length % longSliceEvery.first === 0 };
+  }
   const having = (state: PairedEffect['decision']['state']) =>
     effects.filter(({ decision }) => decision.state === state);
   // A side is decided by its first failure.
@@ -98,7 +104,7 @@ function nextStep(
     return { kind: 'unsuitable', reason: biasText(biased, [labels[0]!, labels[biased.side]!])! };
   if (open.length === 0) return { kind: 'stop' };
   const isAwaited = open.some(({ decision }) => decision.state === 'suspect');
-  return { kind: 'measure', hasLongSlice: isAwaited || pairs.length % longSliceEvery === 0 };
+  return { kind: 'measure', hasLongSlice: isAwaited || pairs.length % longSliceEvery.later === 0 };
 }
 
 function isMeasured(pairs: readonly Pair[], metric: Metric): boolean {

@@ -2,7 +2,7 @@
 // turns between them. There may be more than two sides. Each run is an ordinary one, so it announces its
 // writes, preloads, judges itself and cleans up as usual.
 import { freemem } from 'node:os';
-import type { SharedThreads } from '../../load/paired/sliced-load.js';
+import type { SharedThreads } from '../../load/paired/shared-threads.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import { formatMetric } from '../../statistics/index.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
@@ -118,7 +118,11 @@ class RunningPair {
     const side = this.#sides[index]!;
     const outcome = series.run(this.#planned[index]!, {
       signal: AbortSignal.any([series.signal, this.#cancel.signal]),
-      slices: { host: side.load.host, onStore: (store) => side.findProcesses(store) },
+      slices: {
+        host: side.load.host,
+        unmeasuredHost: this.#options.shared.unmeasuredHost,
+        onStore: (store) => side.findProcesses(store),
+      },
     });
     this.#outcomes.set(side, outcome);
     return side.load.opened();

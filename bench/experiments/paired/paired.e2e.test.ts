@@ -1,7 +1,7 @@
 // Runs comparisons in slices against servers that keep their own record of what they received.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -129,6 +129,36 @@ test.skipIf(redisMissing)('writes are announced, and Ctrl-C cleans up both store
     expect(sizes()).toEqual([0, 0]);
   }),
 );
+
+test('a driver with promises takes turns too', () =>
+  withFolder(async (folder) => {
+    // The module is shared by both sides, so it can count the operations that overlap with the other side's.
+    const driver = `const pending = {};
+      export default { name: 'own', operations: ['get'], open: (id, { endpoints: [{ port }] }) => ({
+        async run() {
+          const overlaps = pending[3 - port] > 0;
+          pending[port] = (pending[port] ?? 0) + 1;
+          await new Promise((resolve) => setTimeout(resolve, 1));
+          pending[port]--;
+          return overlaps ? { kind: 'failed', code: 'overlap' } : { kind: 'ok' };
+        } }) };`;
+    writeFileSync(join(folder, 'own.mjs'), driver);
+    for (const port of [1, 2])
+      writeFileSync(
+        join(folder, `${port}.json`),
+        JSON.stringify({ driver: './own.mjs', endpoints: [`127.0.0.1:${port}`] }),
+      );
+    const { code, stderr } = await runRkv(
+      [...compare, '1.json', '2.json', '--operations', 'get=1', ...onePair],
+      folder,
+    );
+    expect(code, stderr).toBe(5);
+    for (const side of ['1', '2']) {
+      const [{ total, run }] = runsOf(folder, side) as [Results];
+      expect({ failed: total.failed, end: run.end }).toEqual({ failed: 0, end: 'completed' });
+      expect(total.ok).toBeGreaterThan(8);
+    }
+  }));
 
 test('a side that cannot be reached ends the comparison', () =>
   withFolder(async (folder) => {

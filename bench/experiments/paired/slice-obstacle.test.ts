@@ -30,6 +30,6 @@ test.each<[BenchFlags, BenchFlags, string, boolean]>([
 
 test('a slower store gets longer slices, which still fill a window exactly', () => {
   const lengths = [0.1, 2, 20, 60].map((latencyMs) => chooseSliceMs(240, { latencyMs, readingMs: 0 }));
-  expect(lengths).toEqual([20, 60, 240, undefined]);
+  expect(lengths).toEqual([10, 60, 240, undefined]);
   expect([...sliceEnds(240, 480, 60)]).toEqual([300, 360, 420, 480]);
 });

@@ -2,7 +2,8 @@
 import type { Results } from '../../../results/schema.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import type { WindowReport } from '../../load/load-plan.js';
-import { type SharedThreads, SlicedLoad } from '../../load/paired/sliced-load.js';
+import type { SharedThreads } from '../../load/paired/shared-threads.js';
+import { SlicedLoad } from '../../load/paired/sliced-load.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import { RunTotals } from '../../run/run-totals.js';
 import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';

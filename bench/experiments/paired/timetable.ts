@@ -9,7 +9,8 @@ import { listeningProcesses } from './listening-processes.js';
  * processes, only the long slices can reveal deferred work, so they are longer.
  */
 export const slicedDurationsMs = { seen: 2000, unseen: 4000 };
-export const sliceMsMin = 20;
+/** The shorter the slices, the more of the machine's noise the sides share, and the more switching costs. */
+export const sliceMsMin = 10;
 export const windowsPerRun = 8;
 
 /** A slice lasts this many median service times, so that little of it goes into filling and draining. */

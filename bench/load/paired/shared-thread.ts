@@ -7,13 +7,13 @@ import { serveLoad } from '../serve-load.js';
 import { SliceGate } from './slice-gate.js';
 
 export type ToSharedThread =
+  /** Without `turns`, the load runs freely. */
   | {
       kind: 'open';
-      id: number;
-      sides: number;
       plan: LoadPlan;
       port: MessagePort;
       line: TimerLine | undefined;
+      turns: { id: number; sides: number } | undefined;
     }
   | { kind: 'slice'; id: number; untilUs: number };
 
@@ -30,15 +30,14 @@ parentPort!.on('message', (message: ToSharedThread) => {
     gates.get(message.id)?.runUntil(message.untilUs);
     return;
   }
-  const { id, sides, plan, port, line } = message;
+  const { plan, port, line, turns } = message;
+  const served = { plan, port, line, ownsThread: true, abandon: () => port.close() };
+  port.once('close', () => line?.port.close());
+  if (turns === undefined) return void serveLoad(served);
   const onPaused = (nowUs: number): void =>
     port.postMessage({ kind: 'paused', nowUs } satisfies PausedMessage);
-  const gate = new SliceGate({ workers: plan.workerIds.length, sides }, onPaused);
-  gates.set(id, gate);
-  port.once('close', () => {
-    gates.delete(id);
-    line?.port.close();
-  });
-  const { clock, probe } = gate;
-  void serveLoad({ plan, port, line, ownsThread: true, abandon: () => port.close(), gate, clock, probe });
+  const gate = new SliceGate({ workers: plan.workerIds.length, sides: turns.sides }, onPaused);
+  gates.set(turns.id, gate);
+  port.once('close', () => gates.delete(turns.id));
+  void serveLoad({ ...served, gate, clock: gate.clock, probe: gate.probe });
 });

@@ -1,40 +1,10 @@
 // The main thread's side of loads that share their threads. To its run, a `SlicedLoad` is a `LoadHost` like
 // any other. It withholds the messages "ready" and "finished", so that no run starts its timers, or writes its
 // files and stops its store, while another one is being prepared or measured.
-import { EventEmitter } from 'node:events';
-import { MessageChannel, type Worker } from 'node:worker_threads';
-import type { FromLoadThread, LoadPlan, WindowReport } from '../load-plan.js';
+import type { LoadPlan, WindowReport } from '../load-plan.js';
 import { hostOf, type LoadHost, type LoadProbe, type LoadThread } from '../load-threads.js';
-import { startWorker } from '../load-worker.js';
 import type { TimerLine } from '../precise-timer.js';
-import type { PausedMessage, ToSharedThread } from './shared-thread.js';
-
-/** A load that has not closed its port this long after it was told to leave has blocked its thread. */
-const leaveMsMax = 1500;
-
-/** The threads of a series of sliced loads. They outlive each load, so that their code stays compiled. */
-export class SharedThreads {
-  readonly #workers = new Map<number, Worker>();
-  #loads = 0;
-
-  worker(thread: number): Worker {
-    const known = this.#workers.get(thread);
-    if (known !== undefined) return known;
-    const worker = startWorker(new URL('./shared-thread.js', import.meta.url)).setMaxListeners(0);
-    // The loads report an error. Without one, the next load starts a new thread.
-    worker.on('error', () => {}).once('exit', () => this.#workers.delete(thread));
-    this.#workers.set(thread, worker);
-    return worker;
-  }
-
-  nextId(): number {
-    return this.#loads++;
-  }
-
-  async close(): Promise<void> {
-    await Promise.all([...this.#workers.values()].map((worker) => worker.terminate()));
-  }
-}
+import type { SharedThreads, Slicing } from './shared-threads.js';
 
 interface SlicedLoadOptions {
   shared: SharedThreads;
@@ -45,7 +15,7 @@ interface SlicedLoadOptions {
 }
 
 interface ThreadState {
-  worker: Worker;
+  index: number;
   state: 'opening' | 'ready' | 'running' | 'paused' | 'over';
   nowUs: number;
 }
@@ -82,11 +52,10 @@ export class SlicedLoad {
 
   /** Runs the load until its own clock shows `untilMs`. Does nothing if an earlier slice went past that time. */
   runUntil(untilMs: number): Promise<void> {
-    const message: ToSharedThread = { kind: 'slice', id: this.#id, untilUs: untilMs * 1000 };
     for (const thread of this.#threads) {
-      if (thread.state !== 'paused' || thread.nowUs >= message.untilUs) continue;
+      if (thread.state !== 'paused' || thread.nowUs >= untilMs * 1000) continue;
       thread.state = 'running';
-      thread.worker.postMessage(message);
+      this.#options.shared.startSlice(thread.index, this.#id, untilMs * 1000);
     }
     return this.#until(isResting);
   }
@@ -112,51 +81,26 @@ export class SlicedLoad {
   }
 
   #open(plan: LoadPlan, line: TimerLine | undefined): LoadThread {
-    const { shared, sides } = this.#options;
-    const worker = shared.worker(plan.thread);
-    const { port1: port, port2 } = new MessageChannel();
-    const opening: ToSharedThread = { kind: 'open', id: this.#id, sides, plan, port: port2, line };
-    worker.postMessage(opening, line === undefined ? [port2] : [port2, line.port]);
-    const thread: ThreadState = { worker, state: 'opening', nowUs: 0 };
+    const { shared, sides, onWindow } = this.#options;
+    const thread: ThreadState = { index: plan.thread, state: 'opening', nowUs: 0 };
     this.#threads.push(thread);
-    const events = new EventEmitter();
-    const onError = (error: Error): void => {
-      if (events.listenerCount('error') > 0) events.emit('error', error);
-    };
-    worker.once('error', onError);
-    port.on('message', (message: FromLoadThread | PausedMessage) => this.#receive(thread, message, events));
-    const closed = new Promise<void>((resolve) => port.once('close', resolve)).then(() => {
-      thread.state = 'over';
+    const onEvent: Slicing['onEvent'] = (event, deliver) => {
+      if (event.kind === 'paused') {
+        thread.state = 'paused';
+        thread.nowUs = event.nowUs;
+      } else if (event.kind === 'ready') {
+        thread.state = 'ready';
+        this.#afterRelease('ready', deliver);
+      } else if (event.kind === 'finished' || event.kind === 'exit') {
+        thread.state = 'over';
+        this.#afterRelease('finished', deliver);
+      } else {
+        if (event.kind === 'window') onWindow(event);
+        deliver();
+      }
       this.#onChange();
-      this.#afterRelease('finished', () => {
-        worker.off('error', onError);
-        events.emit('exit');
-      });
-    });
-    return Object.assign(events, {
-      postMessage: (message: unknown) => port.postMessage(message),
-      terminate: async () => {
-        port.postMessage({ kind: 'leave' });
-        const blocked = setTimeout(() => void worker.terminate(), leaveMsMax);
-        await closed;
-        clearTimeout(blocked);
-      },
-    });
-  }
-
-  #receive(thread: ThreadState, message: FromLoadThread | PausedMessage, events: EventEmitter): void {
-    const deliver = (): void => void events.emit('message', message);
-    if (message.kind === 'paused') {
-      thread.state = 'paused';
-      thread.nowUs = message.nowUs;
-    } else if (message.kind === 'ready' || message.kind === 'finished') {
-      thread.state = message.kind === 'ready' ? 'ready' : 'over';
-      this.#afterRelease(message.kind, deliver);
-    } else {
-      if (message.kind === 'window') this.#options.onWindow(message);
-      deliver();
-    }
-    this.#onChange();
+    };
+    return shared.open(plan, line, { id: this.#id, sides, onEvent });
   }
 
   #afterRelease(kind: 'ready' | 'finished', deliver: () => void): void {

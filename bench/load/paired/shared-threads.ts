@@ -1,0 +1,80 @@
+// The load threads of a series of pairs. They outlive each load, so that their code is loaded and compiled once.
+import { EventEmitter } from 'node:events';
+import { MessageChannel, type Worker } from 'node:worker_threads';
+import type { FromLoadThread, LoadPlan } from '../load-plan.js';
+import { hostOf, type LoadHost, type LoadThread } from '../load-threads.js';
+import { startWorker } from '../load-worker.js';
+import type { TimerLine } from '../precise-timer.js';
+import type { PausedMessage, ToSharedThread } from './shared-thread.js';
+
+/** Makes a load wait for its slices, and decides when its run hears of each event. */
+export interface Slicing {
+  readonly id: number;
+  readonly sides: number;
+  onEvent(event: FromLoadThread | PausedMessage | { kind: 'exit' }, deliver: () => void): void;
+}
+
+/** A load that has not closed its port this long after it was told to leave has blocked its thread. */
+const leaveMsMax = 1500;
+
+export class SharedThreads {
+  /** Runs preloads and cleanups. They get threads of their own, so that they leave no garbage in the others. */
+  readonly unmeasuredHost: LoadHost = hostOf((plan, line) => this.open(plan, line));
+  readonly #workers = new Map<string, Worker>();
+  #loads = 0;
+
+  nextId(): number {
+    return this.#loads++;
+  }
+
+  open(plan: LoadPlan, line: TimerLine | undefined, slicing?: Slicing): LoadThread {
+    const worker = this.#worker(`${slicing === undefined ? 'unmeasured' : 'sliced'} ${plan.thread}`);
+    const { port1: port, port2 } = new MessageChannel();
+    const turns = slicing && { id: slicing.id, sides: slicing.sides };
+    const opening: ToSharedThread = { kind: 'open', plan, port: port2, line, turns };
+    worker.postMessage(opening, line === undefined ? [port2] : [port2, line.port]);
+    const events = new EventEmitter();
+    const onEvent: Slicing['onEvent'] = slicing?.onEvent ?? ((_, deliver) => deliver());
+    const onError = (error: Error): void => {
+      if (events.listenerCount('error') > 0) events.emit('error', error);
+    };
+    worker.once('error', onError);
+    port.on('message', (message) => onEvent(message, () => events.emit('message', message)));
+    const closed = new Promise<void>((resolve) => port.once('close', resolve)).then(() =>
+      onEvent({ kind: 'exit' }, () => {
+        worker.off('error', onError);
+        events.emit('exit');
+      }),
+    );
+    return Object.assign(events, {
+      postMessage: (message: unknown) => port.postMessage(message),
+      terminate: async () => {
+        port.postMessage({ kind: 'leave' });
+        const blocked = setTimeout(() => void worker.terminate(), leaveMsMax);
+        await closed;
+        clearTimeout(blocked);
+      },
+    });
+  }
+
+  /** Gives a load its next slice in one thread. */
+  startSlice(thread: number, id: number, untilUs: number): void {
+    this.#workers
+      .get(`sliced ${thread}`)
+      ?.postMessage({ kind: 'slice', id, untilUs } satisfies ToSharedThread);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#workers.values()].map((worker) => worker.terminate()));
+  }
+
+  #worker(name: string): Worker {
+    const known = this.#workers.get(name);
+    if (known !== undefined) return known;
+    const worker = startWorker(new URL('./shared-thread.js', import.meta.url)).setMaxListeners(0);
+    // The loads report an error, and the next load starts a new thread.
+    worker.on('error', () => {}).once('exit', () => this.#workers.delete(name));
+    this.#workers.set(name, worker);
+    return worker;
+  }
+}
