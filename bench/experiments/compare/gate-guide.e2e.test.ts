@@ -28,7 +28,11 @@ test.skipIf(redisMissing)('the job publishes its answer, and fails unless the co
   withFolder(async (folder) => {
     const steps: { name?: string; run?: string }[] = parse(blocks('yaml')[0]!).jobs.compare.steps;
     const script = steps.find(({ name }) => name === 'Compare')!.run!;
-    const status = await runStep(script, folder, '--duration 400ms --max-time 1ms --no-charts');
+    const status = await runStep(
+      script,
+      folder,
+      '--method slices --duration 400ms --max-time 1ms --no-charts',
+    );
     expect(await readFile(join(folder, 'summary.md'), 'utf8')).toMatch(
       /^\*\*INCONCLUSIVE: .*`new` against `old`/s,
     );

@@ -63,6 +63,7 @@ async function inSlices(
   const { comparison, unsuitable } = await compareInSlices(series, {
     ...request,
     sides: inFolders(sliced, series),
+    isForced: request.method === 'slices',
     chooseGate: (isMeasured) => chooseGate(request.metrics, request.sides[0]!.plan, isMeasured),
   });
   if (unsuitable === undefined) return comparison;

@@ -14,6 +14,7 @@ import { measurePair, type Pair } from './measure-pair.js';
 interface SliceRequest extends Omit<SliceRules, keyof Gate> {
   readonly sides: readonly (SeriesRun & { readonly label: string })[];
   readonly maxTimeMs: number | undefined;
+  readonly isForced: boolean;
   /** `isMeasured` says whether the pairs so far have a metric's value on every side. */
   chooseGate(isMeasured: (metric: Metric) => boolean): Gate;
 }
@@ -34,7 +35,7 @@ export const defaultMaxTime = { ms: 5 * 60_000, pairs: 10 };
 const longSliceEvery = { first: 2, later: 4 };
 
 export async function compareInSlices(series: Series, request: SliceRequest): Promise<SliceOutcome> {
-  const { sides, maxTimeMs } = request;
+  const { sides, maxTimeMs, isForced } = request;
   const labels = sides.map(({ label }) => label);
   const startedMs = performance.now();
   const shared = new SharedThreads();
@@ -46,7 +47,7 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
   let next: NextStep = { kind: 'measure', hasLongSlice: true };
   try {
     while (next.kind === 'measure') {
-      const pair = await measurePair({ series, sides, shared, index: pairs.length, ...next });
+      const pair = await measurePair({ series, sides, shared, isForced, index: pairs.length, ...next });
       if (pair.kind !== 'measured') {
         next = pair;
         break;

@@ -20,6 +20,8 @@ export interface PairOptions {
   readonly index: number;
   /** Whether the second half of each run is one long slice. */
   readonly hasLongSlice: boolean;
+  /** Set if the user insists on slices, which are then used however slow the store is. */
+  readonly isForced?: boolean;
 }
 
 export interface Pair {
@@ -143,7 +145,10 @@ class RunningPair {
       for (const { load } of this.#shuffled()) await load.runUntil(untilMs);
     const latencyMs = Math.max(...sides.map((side) => side.latencyMs));
     const readingMs = Math.max(...sides.map((side) => side.timeReadingMs()));
-    const sliceMs = chooseSliceMs(reportIntervalMs, { latencyMs, readingMs });
+    // One slow warm-up in a later pair is no reason to give up the pairs so far.
+    const mayRefuse = this.#options.index === 0 && this.#options.isForced !== true;
+    const sliceMs =
+      chooseSliceMs(reportIntervalMs, { latencyMs, readingMs }) ?? (mayRefuse ? undefined : reportIntervalMs);
     if (sliceMs === undefined)
       return `a latency of ${formatMetric(latencyMs, 'p50')} is too high for slices of this --duration`;
     for (const side of sides) side.mark('from');
