@@ -2,7 +2,7 @@
 // all of them alike.
 import { relative } from 'node:path';
 import type { SweepRun } from '../../../results/sweep.js';
-import { SharedThreads } from '../../load/paired/sliced-load.js';
+import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { drawCharts } from '../../run/draw-charts.js';
 import { measurePair } from '../paired/measure-pair.js';
 import type { SlicedRun } from '../paired/sliced-side.js';
