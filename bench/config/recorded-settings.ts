@@ -23,7 +23,7 @@ import type { BenchConfigInput } from './schema.js';
 
 type Config = Results['config'];
 
-export interface ComparedSetting {
+interface ComparedSetting {
   readonly name: string;
   /** Returns the value to compare, or undefined if the run is too old to have recorded it. */
   value(config: Config): unknown;

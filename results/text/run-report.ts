@@ -73,8 +73,11 @@ function headlineOf({ checks }: Conclusion): string {
   return conclude(shown).headline;
 }
 
-function verdictSection({ verdict: { kind, reasons }, steadyState }: Results): Section {
+function verdictSection({ verdict: { kind, reasons, flaws }, run, steadyState }: Results): Section {
   const notes = reasons.map((reason, index): Note => {
+    // The headline already says that the user interrupted the run.
+    if (run.end === 'interrupted' && flaws?.[index]?.code === 'ended-early')
+      return { note: reason, isIndented: true, isDetail: true };
     const [, found, advice] = /^(.*)\. ([A-Z].*)$/s.exec(reason) ?? [];
     // The reasons are sorted by severity, so the first one has the most useful advice.
     return index === 0 || found === undefined

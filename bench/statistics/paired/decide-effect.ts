@@ -26,7 +26,7 @@ export interface DecisionRules {
 }
 
 /** The two signs that short slices misjudge a store that defers work. */
-export type BiasKind = 'byLength' | 'outside';
+type BiasKind = 'byLength' | 'outside';
 
 export type Decision = { readonly summary: Summary; readonly interval: Interval } & (
   | { readonly state: 'passed' | 'failed' | 'open' }
