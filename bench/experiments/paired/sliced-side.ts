@@ -93,7 +93,8 @@ export class SlicedSide {
 
   conclude({ results, folder }: RunOutcome): SlicedRun {
     const { inside, short: cpuUs, all } = this.#cpuUs;
-    const isSeen = cpuUs > 0 && (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * all;
+    const isWhole = this.#isStarted || (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * all;
+    const isSeen = cpuUs > 0 && isWhole;
     const short = this.#short.resultsOf(results, isSeen ? cpuUs : undefined);
     return {
       results,
