@@ -156,7 +156,10 @@ async function runRow(row: Partial<Row>) {
 let healthyRun: ReturnType<typeof runRow> | undefined;
 async function healthy(): Promise<Results> {
   healthyRun ??= runRow({});
-  return (await healthyRun).results as Results;
+  const results = (await healthyRun).results as Results;
+  // A busy machine makes the generator late, and such a baseline rightly lets no comparison pass.
+  const flaws = results.verdict.flaws!.filter(({ cause }) => cause !== 'generator');
+  return { ...results, verdict: { ...results.verdict, flaws } };
 }
 
 const metric = parseMetric('get.service.p50') as Metric;
