@@ -55,7 +55,7 @@ export const everything: readonly MetricGroup[] = [
   'failover',
 ];
 
-export type EffectSize = Pick<FlawEffect, 'upToFactor' | 'upToMs'>;
+type EffectSize = Pick<FlawEffect, 'upToFactor' | 'upToMs'>;
 
 export function effect(
   metrics: readonly MetricGroup[],
