@@ -1,4 +1,4 @@
-// Checks the examples in the porting guide against the translators.
+// Checks the examples in the porting guide and its reference against the translators.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseCommand } from '../../workload/custom-commands/command-template.js';
@@ -6,7 +6,9 @@ import { configurationText } from './configuration-text.js';
 import { findTool } from './from-command.js';
 import { toolNames } from './tool-words.js';
 
-const page = readFileSync(new URL('../../../docs/guides/port-from-another-tool.md', import.meta.url), 'utf8');
+const read = (page: string) => readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8');
+const guide = read('guides/port-from-another-tool.md');
+const reference = read('reference/imports.md');
 
 async function written(line: string): Promise<string> {
   const [tool = '', ...words] = line.split(' ');
@@ -14,21 +16,21 @@ async function written(line: string): Promise<string> {
 }
 
 test('the example matches the command’s output', async () => {
-  const [, line = ''] = /^rkv bench from (.*)$/m.exec(page) ?? [];
-  const [, yaml = ''] = /```yaml\n([\s\S]*?)```/.exec(page) ?? [];
+  const [, line = ''] = /^rkv bench from (.*)$/m.exec(guide) ?? [];
+  const [, yaml = ''] = /```yaml\n([\s\S]*?)```/.exec(guide) ?? [];
   expect(await written(line)).toBe(yaml);
 });
 
 test.each([...Object.keys(toolNames)])('the table of %s', async (tool) => {
   const heading = tool === 'ycsb' ? 'YCSB' : tool;
-  const [, section = ''] = new RegExp(`^## ${heading}\\n([\\s\\S]*?)^## `, 'm').exec(page) ?? [];
+  const [, section = ''] = new RegExp(`^## ${heading}\\n([\\s\\S]*?)^## `, 'm').exec(reference) ?? [];
   const rows = [...section.matchAll(/^\| `(.+?)` \| `(.+)` \|$/gm)];
   expect(rows.length).toBeGreaterThan(3);
   for (const [, flags, here] of rows) expect(await written(`${tool} ${flags}`)).toContain(here);
 });
 
 test('the documented placeholders are valid', () => {
-  const commands = readFileSync(new URL('../../../docs/guides/custom-commands.md', import.meta.url), 'utf8');
+  const commands = read('reference/custom-commands.md');
   const placeholders = [...commands.matchAll(/^\| (`\{[a-z].+?) \|/gm)].map(([, written = '']) =>
     [...written.matchAll(/`([^`]+)`/g)].map(([, one]) => one).join(' '),
   );
