@@ -378,7 +378,10 @@ function verdictInput(
     // Drift reaches all sides of a run in slices alike, so such a run need not be long enough to test for it.
     isSteadyLoad:
       isConstantLoad(plan) && plan.faults.length + faults.length === 0 && slicedSides === undefined,
-    steadyState,
+    steadyState:
+      slicedSides === undefined
+        ? steadyState
+        : { ...steadyState, throughput: null, medianResponseTime: null, stretch: null },
     silences: unexplainedSilences(collector, plan, { faults, serviceP99Ms: serviceTimeMs?.p99 ?? 0 }).filter(
       (silence) => !isMostlyPaused(silence, pauses),
     ),
