@@ -1,0 +1,53 @@
+// Verdict rules about a consuming group. Its latencies describe only the messages that arrived, and they include the
+// delays of its producer, of its own threads and of the agents' clocks.
+import type { Delivery } from '../../results/delivery.js';
+import type { Flaw } from '../../results/flaws.js';
+import { counted } from '../../results/format.js';
+import { effect, flaw, latencies } from './flaw.js';
+import { busyFlaws } from './judge-generator.js';
+import type { VerdictInput } from './verdict-input.js';
+
+/** The clocks may be wrong by this share of the median latency. */
+const clockShareMax = 0.1;
+
+export interface JudgedDelivery {
+  readonly delivery: Delivery;
+  readonly input: VerdictInput;
+  readonly medianMs: number | undefined;
+}
+
+export function deliveryFlaws({
+  delivery,
+  input,
+  medianMs = Number.POSITIVE_INFINITY,
+}: JudgedDelivery): Flaw[] {
+  const { group, clockErrorMs = 0 } = delivery;
+  const clock = flaw('agent-skew', {
+    problem: `the error of the agents' clocks is more than a tenth of the median delivery latency`,
+    advice: 'Use one agent, or a NATS server that is closer to the agents',
+    effects: [effect(latencies, 'unknown', { upToMs: clockErrorMs })],
+  });
+  // Messages queue up in front of a busy consumer without any limit.
+  const busy = busyFlaws(input).map((one) => ({
+    ...one,
+    effects: [effect(latencies, 'too-high'), effect(['throughput'], 'too-low')],
+  }));
+  return [
+    ...missingFlaws(delivery),
+    ...busy,
+    ...(clockErrorMs > clockShareMax * medianMs ? [clock] : []),
+  ].map((one) => ({ ...one, operation: group, problem: `group ${group}: ${one.problem}` }));
+}
+
+function missingFlaws({ counts }: Delivery): Flaw[] {
+  const missing = counts && counts.lost + counts.outstanding;
+  if (missing === 0) return [];
+  const what = missing === null ? 'messages may be missing' : `${counted(missing, 'message')} did not arrive`;
+  return [
+    flaw('messages-missing', {
+      problem: `${what}, and the latencies cover only those that did`,
+      advice: 'Use a lower rate or more consuming threads, or a longer timeout for the drain',
+      effects: [effect([...latencies, 'errors'], 'too-low')],
+    }),
+  ];
+}

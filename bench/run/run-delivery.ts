@@ -1,0 +1,85 @@
+// The main thread's part in the delivery of messages: it names the run's topics, settles the counts of all threads, and
+// removes the topics afterwards.
+import { randomBytes } from 'node:crypto';
+import { redactText } from '../../platform/redact.js';
+import { reasonOf } from '../../platform/rkv-error.js';
+import type { Delivery } from '../../results/delivery.js';
+import { oneLine } from '../../results/format.js';
+import type { AgentReport } from '../../results/schema.js';
+import { type BenchPlan, startsStore } from '../config/bench-plan.js';
+import { type ClientGroup, groupsOf } from '../config/client-groups.js';
+import { isConsumer, topicPrefix, topicsOf } from '../config/delivery.js';
+import type { Driver } from '../config/driver.js';
+import { plannedMs } from '../load/load-plan.js';
+import type { ThreadEnd } from '../load/load-threads.js';
+import { countDeliveries } from '../verify/delivery/delivery-tracker.js';
+import { withMaintenance } from './store-data/inspect-store.js';
+
+/** Two clocks drift apart by at most 15 µs per second (RFC 5905), and the agents' are set only at the start. */
+const driftShare = 15e-6;
+
+/** Returns the plan with topics that no other run has. */
+export function withOwnTopics(plan: BenchPlan): BenchPlan {
+  if (plan.groups === undefined) return plan;
+  const token = randomBytes(8).toString('hex');
+  const groups = plan.groups.map((group) => {
+    const { delivery } = group.load;
+    return delivery ? { ...group, load: { ...group.load, delivery: { ...delivery, token } } } : group;
+  });
+  return { ...plan, groups };
+}
+
+interface EndedRun {
+  readonly plan: BenchPlan;
+  readonly driver: Driver;
+  readonly ends: readonly ThreadEnd[];
+  readonly agents: readonly AgentReport[] | undefined;
+}
+
+export function deliveriesOf({ plan, driver, ends, agents = [] }: EndedRun): Delivery[] {
+  const groups = groupsOf(plan);
+  const endsOf = ({ firstThread, plan: own }: ClientGroup) =>
+    ends.slice(firstThread, firstThread + own.threads);
+  const [worst = 0, next = 0] = agents.map((one) => one.clockUncertaintyMs).sort((a, b) => b - a);
+  return groups
+    .filter((group) => isConsumer(group.plan.delivery))
+    .map((group): Delivery => {
+      const { from, via, producerWorkers: producers } = group.plan.delivery!;
+      const { promises } = driver.delivery![via]!;
+      const sending = endsOf(groups.find(({ name }) => name === from)!);
+      const consumed = endsOf(group).flatMap((end) => end.consumed ?? []);
+      const isWhole = consumed.length === group.plan.threads && sending.every((end) => end.acknowledged);
+      const acknowledged = new Map(sending.flatMap((end) => [...(end.acknowledged ?? [])]));
+      const receipts = consumed.map((one) => one.receipts);
+      const reason = consumed.find(({ disconnects }) => disconnects > 0)?.disconnectReason;
+      return {
+        ...{ group: group.name, from, via, promises },
+        counts: isWhole ? countDeliveries({ promises, producers }, acknowledged, receipts) : null,
+        foreign: consumed.reduce((sum, { foreign }) => sum + foreign, 0),
+        disconnects: consumed.reduce((sum, { disconnects }) => sum + disconnects, 0),
+        ...(reason !== undefined && { disconnectReason: redactText(reason) }),
+        ...(agents.length > 1 && { clockErrorMs: worst + next + driftShare * plannedMs(plan) }),
+      };
+    });
+}
+
+/** Call this after the consumers have stopped. Returns a sentence for each producer whose topics remain. */
+export async function removeTopics(run: BenchPlan, driver: Driver): Promise<string[]> {
+  const problems: string[] = [];
+  for (const { plan } of startsStore(run) ? [] : groupsOf(run)) {
+    if (plan.delivery === undefined || isConsumer(plan.delivery)) continue;
+    const { command, remove } = driver.delivery![plan.delivery.via]!;
+    const { endpoints, connections, timeoutMs, concurrentWorkers, driverOptions: settings } = plan;
+    const prefix = topicPrefix(plan);
+    try {
+      await remove?.({ endpoints, connections, timeoutMs, concurrentWorkers, settings }, topicsOf(plan));
+      if (command === undefined)
+        await withMaintenance({ plan, driver }, async (store) => store.deleteKeys!(Buffer.from(prefix)));
+    } catch (error) {
+      problems.push(
+        `The keys that begin with ${prefix} may remain (${oneLine(reasonOf(error))}); delete them.`,
+      );
+    }
+  }
+  return problems;
+}

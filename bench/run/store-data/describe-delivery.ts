@@ -1,0 +1,19 @@
+// Announces what a group that produces or consumes messages does to the store.
+import type { BenchPlan } from '../../config/bench-plan.js';
+import { isConsumer, topicsOf } from '../../config/delivery.js';
+import type { Driver } from '../../config/driver.js';
+
+/** Returns undefined for a consumer that only listens. */
+export function describeDelivery(plan: BenchPlan, place: string, driver: Driver): string | undefined {
+  const { topicNoun, promises, command, remove } = driver.delivery![plan.delivery!.via]!;
+  const [first, ...others] = topicsOf(plan);
+  const topics =
+    others.length === 0 ? `the ${topicNoun} ${first}` : `each ${topicNoun} from ${first} to ${others.at(-1)}`;
+  if (isConsumer(plan.delivery))
+    return promises.audience === 'one'
+      ? `This run removes or acknowledges the entries of ${topics} of ${place}.`
+      : undefined;
+  return command !== undefined && remove === undefined
+    ? `This run publishes to ${topics} of ${place}.`
+    : `This run writes ${topics} of ${place}, and deletes that afterwards.`;
+}

@@ -1,0 +1,124 @@
+// The ways in which Redis delivers messages: pub/sub, sharded pub/sub, streams with a consumer group, and lists.
+import type { DeliveryMechanism, DriverOptions, Inbox } from '../../../bench/config/driver.js';
+import { unmeasuredOptions } from '../../unmeasured.js';
+import { askServer } from '../resp/ask-server.js';
+import { commandOf } from '../resp/handshake.js';
+import { ErrorReply } from '../resp/reply-value.js';
+import { type Reading, RespConsumer, type TopicServer } from './resp-consumer.js';
+
+/** Looks up the servers once, and returns a function that picks the one with a topic. */
+export type FindServers = (options: DriverOptions) => Promise<(topic: string) => TopicServer>;
+
+/** The most entries that a consumer of a stream reads and acknowledges at once. */
+const entriesMax = 100;
+
+export function redisMechanisms(findServers: FindServers): Record<string, DeliveryMechanism> {
+  const locate = sharingLookups(findServers);
+  const consumerOf =
+    (reading: (inbox: Inbox) => Reading): DeliveryMechanism['consumer'] =>
+    (options, inbox) =>
+      new RespConsumer({
+        inbox,
+        timeoutMs: unmeasuredOptions(options).timeoutMs,
+        locate: async () => (await locate(options))(inbox.topic),
+        reading: () => reading(inbox),
+      });
+  const remove = async (options: DriverOptions, topics: readonly string[]): Promise<void> => {
+    const serverOf = await findServers(options);
+    for (const topic of topics) await removeKey(serverOf(topic), topic, options);
+  };
+  const channel = { topicNoun: 'channel', promises: { audience: 'every', times: 'at-most-once' } } as const;
+  return {
+    pubsub: {
+      ...channel,
+      command: 'PUBLISH {key} {value}',
+      consumer: consumerOf((inbox) => subscription('SUBSCRIBE', inbox)),
+    },
+    'sharded-pubsub': {
+      ...channel,
+      command: 'SPUBLISH {key} {value}',
+      consumer: consumerOf((inbox) => subscription('SSUBSCRIBE', inbox)),
+    },
+    stream: {
+      topicNoun: 'stream',
+      promises: { audience: 'one', times: 'at-least-once' },
+      command: 'XADD {key} * m {value}',
+      consumer: consumerOf(groupReads),
+      remove,
+    },
+    list: {
+      topicNoun: 'list',
+      promises: { audience: 'one', times: 'at-most-once' },
+      command: 'RPUSH {key} {value}',
+      consumer: consumerOf(blockingPops),
+      remove,
+    },
+  };
+}
+
+/** Consumers that subscribe at the same time share one lookup. */
+function sharingLookups(findServers: FindServers): FindServers {
+  const pending = new Map<DriverOptions, ReturnType<FindServers>>();
+  return (options) => {
+    const lookup = pending.get(options) ?? findServers(options).finally(() => pending.delete(options));
+    pending.set(options, lookup);
+    return lookup;
+  };
+}
+
+function subscription(command: string, inbox: Inbox): Reading {
+  return {
+    opening: commandOf(command, inbox.topic),
+    closeHint: ', as it does when a subscriber exceeds client-output-buffer-limit',
+    read({ bytes, strings, bounds }) {
+      // Anything but a message, its channel and its payload says that the channel's slot has moved.
+      if (strings !== 3) throw new Error('the server ended the subscription');
+      inbox.received(bytes, bounds[4]!, bounds[5]!);
+      return undefined;
+    },
+  };
+}
+
+function blockingPops(inbox: Inbox): Reading {
+  const pop = commandOf('BLPOP', inbox.topic, '0');
+  return {
+    opening: commandOf('LLEN', inbox.topic),
+    first: () => pop,
+    read({ bytes, strings, bounds }) {
+      if (strings === 2) inbox.received(bytes, bounds[2]!, bounds[3]!);
+      return pop;
+    },
+  };
+}
+
+/** A new connection first reads the entries that this consumer was given but has not acknowledged. */
+function groupReads(inbox: Inbox): Reading {
+  const { topic, group, workerId } = inbox;
+  const read = ['XREADGROUP', 'GROUP', group, String(workerId), 'COUNT', String(entriesMax)];
+  const fresh = commandOf(...read, 'BLOCK', '0', 'STREAMS', topic, '>');
+  let next = commandOf(...read, 'STREAMS', topic, '0');
+  return {
+    opening: commandOf('XGROUP', 'CREATE', topic, group, '0', 'MKSTREAM'),
+    first: () => next,
+    read({ bytes, strings, bounds, isArray }) {
+      if (!isArray) return undefined;
+      // After the stream's name, each entry has an ID, a field and a value.
+      const ids: string[] = [];
+      for (let at = 1; at + 2 < strings; at += 3) {
+        ids.push(bytes.toString('latin1', bounds[2 * at], bounds[2 * at + 1]));
+        inbox.received(bytes, bounds[2 * at + 4]!, bounds[2 * at + 5]!);
+      }
+      if (ids.length > 0) return Buffer.concat([commandOf('XACK', topic, group, ...ids), next]);
+      next = fresh;
+      return next;
+    },
+  };
+}
+
+async function removeKey(server: TopicServer, key: string, options: DriverOptions): Promise<void> {
+  const select = server.database === 0 ? [] : [['SELECT', String(server.database)]];
+  const { timeoutMs } = unmeasuredOptions(options);
+  const replies = await askServer({ ...server, timeoutMs, questions: [...select, ['UNLINK', key]] });
+  const refusal = replies.find((reply) => reply instanceof ErrorReply);
+  if (refusal !== undefined) throw new Error(refusal.text);
+}

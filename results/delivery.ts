@@ -1,0 +1,79 @@
+// What became of the messages that a group consumed, and whether that is what the mechanism promises.
+import * as z from 'zod';
+import type { Check } from './checks.js';
+import { counted } from './format.js';
+
+const promisesSchema = z.object({
+  /** Whether every consumer of a topic gets each message, or only one of them. */
+  audience: z.enum(['every', 'one']),
+  /** With `latest`, a consumer may skip a value that has been overwritten. */
+  times: z.enum(['at-most-once', 'at-least-once', 'exactly-once', 'latest']),
+});
+export type DeliveryPromises = z.infer<typeof promisesSchema>;
+
+const count = z.number().int();
+
+/** The counts cover the whole run, including the warm-up and the cool-down. */
+const countsSchema = z.object({
+  /** Messages that the store acknowledged, and the deliveries that are due for them. */
+  sent: count,
+  expected: count,
+  /** `expected` is the sum of these four. */
+  received: count,
+  lost: count,
+  skipped: count,
+  /** Not received by the end of the drain, but possibly still in the store or on the way. */
+  outstanding: count,
+  duplicated: count,
+  outOfOrder: count,
+  /** Deliveries of messages whose send failed or timed out. */
+  unacknowledged: count,
+});
+export type DeliveryCounts = z.infer<typeof countsSchema>;
+
+export const deliverySchema = z.object({
+  group: z.string(),
+  from: z.string(),
+  via: z.string(),
+  promises: promisesSchema,
+  /** Null if a thread's record is missing or incomplete. */
+  counts: countsSchema.nullable(),
+  /** Messages without a valid stamp of the producer. */
+  foreign: count,
+  disconnects: count,
+  disconnectReason: z.string().optional(),
+  /** Set if several agents ran the load. A latency can be wrong by this much in either direction. */
+  clockErrorMs: z.number().optional(),
+});
+export type Delivery = z.infer<typeof deliverySchema>;
+
+/** Returns one check for each consuming group. A loss that the mechanism allows fails it, but not the run. */
+export function deliveryChecks(deliveries: readonly Delivery[] = []): Check[] {
+  return deliveries.map((delivery) => ({
+    kind: 'guarantee',
+    name: `delivery to ${delivery.group}`,
+    required: true,
+    ...outcomeOf(delivery),
+  }));
+}
+
+function outcomeOf(delivery: Delivery): Pick<Check, 'outcome' | 'reason'> & { required?: boolean } {
+  const { counts, promises, via, foreign } = delivery;
+  if (counts === null) return { outcome: 'inconclusive', reason: 'the record of the messages is incomplete' };
+  const { expected, received, lost, skipped, outstanding, duplicated, outOfOrder } = counts;
+  const found = Object.entries({ lost, duplicated, 'out of order': outOfOrder, outstanding })
+    .concat([['overwritten first', skipped]])
+    .filter(([, number]) => number > 0)
+    .map(([name, number]) => `${number.toLocaleString('en-US')} ${name}`);
+  const all = `${received.toLocaleString('en-US')} of ${counted(expected, 'message')} received`;
+  const reason = [all, ...found].join(', ');
+  const mayLose = promises.times === 'at-most-once';
+  const mayRepeat = promises.times === 'at-least-once';
+  if (outOfOrder > 0 || (lost > 0 && !mayLose) || (duplicated > 0 && !mayRepeat))
+    return { outcome: 'failed', reason };
+  if (expected === 0) return { outcome: 'inconclusive', reason: 'the store acknowledged no message' };
+  if (foreign > 0) return { outcome: 'inconclusive', reason: `${reason}, ${foreign} not recognized` };
+  if (outstanding > 0) return { outcome: 'inconclusive', reason };
+  if (lost > 0) return { outcome: 'failed', reason: `${reason}, which ${via} allows`, required: false };
+  return { outcome: 'passed', reason };
+}
