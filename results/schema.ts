@@ -4,6 +4,7 @@
 
 import * as z from 'zod';
 import { conclusionSchema, outcomeSchema } from './checks.js';
+import { deliverySchema } from './delivery.js';
 import { annotationSchema, faultReportSchema, topologySchema } from './fault-schema.js';
 import { flawSchema } from './flaws.js';
 import { failureClasses } from './tables.js';
@@ -360,6 +361,8 @@ const loadConfigSchema = z.object({
   faults: z.array(z.record(z.string(), z.unknown())).optional(),
   verify: z.record(z.string(), z.unknown()).optional(),
   driverOptions: z.record(z.string(), z.unknown()),
+  /** Set for a group that produces messages, which is then `from` itself, or consumes them. */
+  delivery: z.object({ via: z.string(), from: z.string(), topics: z.number().int() }).optional(),
 });
 
 /** The effective configuration. */
@@ -543,6 +546,8 @@ export const resultsSchema = z.object({
   operations: z.record(z.string(), operationStatisticsSchema),
   /** Omitted in a run without client groups. */
   groups: z.array(groupSchema).optional(),
+  /** One entry for each group that consumes messages. */
+  deliveries: z.array(deliverySchema).optional(),
   /** null in a closed loop, which has no schedule. */
   schedule: scheduleOutcomeSchema.nullable().optional(),
   steadyState: steadyStateSchema.optional(),

@@ -1,7 +1,9 @@
 // The client groups of a plan. A group stores only the settings that it owns, and `groupsOf` combines them with the
 // run's into an ordinary plan. A command that changes the run's duration or store therefore changes every group's.
+
 import { createHash } from 'node:crypto';
 import type { Annotation } from '../../results/schema.js';
+import { deliverOperation, isConsumer } from './delivery.js';
 import { type BenchPlan, groupFields, type PlannedGroup } from './plan-types.js';
 
 /** What a group's threads do differently from those of an ordinary run. */
@@ -33,7 +35,12 @@ const connectOperation = 'connect';
 export const unsentOperations = [{ name: 'get', weight: 1 }];
 
 /** Returns the operations that a group's threads report after those of its mix. Only their failures count in totals. */
-export function asideOf({ reconnectAfter }: { reconnectAfter?: number | undefined }): string[] {
+export function asideOf(group: {
+  reconnectAfter?: number | undefined;
+  load?: PlannedGroup['load'];
+}): string[] {
+  const { reconnectAfter, load } = group;
+  if (isConsumer(load?.delivery)) return [deliverOperation];
   return reconnectAfter === undefined ? [] : [connectOperation];
 }
 

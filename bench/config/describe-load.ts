@@ -24,7 +24,10 @@ export function describeGroups({ groups = [] }: BenchPlan): string[] {
   return groups.map(({ name, load, startMs, durationMs, reconnectAfter }) => {
     const parts = [
       counted(load.concurrentWorkers, 'worker'),
-      load.operations.length === 0 ? 'sends nothing' : describeMode(load.mode),
+      ...(load.delivery
+        ? [load.delivery.from === name ? `produces ${load.delivery.via}` : `consumes ${load.delivery.from}`]
+        : []),
+      ...(load.operations.length > 0 ? [describeMode(load.mode)] : load.delivery ? [] : ['sends nothing']),
       ...(startMs === undefined ? [] : [`from ${formatDurationMs(startMs)}`]),
       ...(durationMs === undefined ? [] : [`for ${formatDurationMs(durationMs)}`]),
       ...(reconnectAfter === undefined ? [] : [`reconnects after ${counted(reconnectAfter, 'operation')}`]),

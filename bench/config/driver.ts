@@ -1,6 +1,7 @@
 // The interface between rkv and a store. A driver module has a `Driver` as its default export. Custom drivers
 // normally implement `open`. Built-in drivers may use `openTicketed`, a faster path that needs no promise per
 // operation.
+import type { DeliveryPromises } from '../../results/delivery.js';
 import type { CommandSyntax, StoreCommand } from '../workload/custom-commands/command-template.js';
 import type { Outcomes } from '../workload/custom-commands/outcomes.js';
 import type { BenchConfigInput } from './schema.js';
@@ -139,6 +140,43 @@ export interface StoreMaintenance {
   close(): void | Promise<void>;
 }
 
+/** One way in which a store delivers messages, such as pub/sub. */
+export interface DeliveryMechanism {
+  readonly promises: DeliveryPromises;
+  /** What a topic is called in this store, such as `channel`. */
+  readonly topicNoun: string;
+  /**
+   * The command that sends `{value}` to the topic `{key}`. Without it, a message is a `put` of a key that begins with the
+   * topic and a dot, and rkv removes those keys with `deleteKeys`.
+   */
+  readonly command?: string;
+  /** Must not connect yet. */
+  consumer(options: DriverOptions, inbox: Inbox): Consumer;
+  /** Deletes what `command` and the consumers have stored. */
+  remove?(options: DriverOptions, topics: readonly string[]): Promise<void>;
+}
+
+/** What one consumer reads, and where it hands that over. */
+export interface Inbox {
+  readonly topic: string;
+  /** The name of the client group, and the consumer's number in it, starting at 1. */
+  readonly group: string;
+  readonly workerId: number;
+  /** The bytes are not retained. */
+  received(source: Buffer, start: number, end: number): void;
+  /** Call this once if a subscription ends after `subscribe` has resolved. rkv then calls `subscribe` again. */
+  disconnected(reason: string): void;
+}
+
+export interface Consumer {
+  /**
+   * Resolves when the store has confirmed the subscription, or rejects with a message for the user. A later call resumes
+   * after the last message, if the store can do that.
+   */
+  subscribe(): Promise<void>;
+  close(): void | Promise<void>;
+}
+
 export type AtomicOperation = 'cas' | 'incr';
 
 export interface Driver {
@@ -184,6 +222,8 @@ export interface Driver {
    * is this key after the key prefix, in the preload too.
    */
   readonly scanIndexKey?: string;
+  /** The ways in which the store delivers messages, by the name that a client group gives in `produce`. */
+  readonly delivery?: Readonly<Record<string, DeliveryMechanism>>;
   /** Set this to false if the driver never reports the values it reads. `--verify` is then rejected. */
   readonly handsOverReads?: boolean;
   /** Set this if all data is lost when the sessions close, which rules out preloading. */

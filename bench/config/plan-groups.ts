@@ -1,5 +1,6 @@
 // Plans a run with client groups. Each group is resolved like a run of its own, with its settings as the last layers, so
 // it is validated by the same rules. The run's plan then describes all groups together.
+
 import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { formatDurationMs } from '../../results/text/formats.js';
 import { needProxy } from '../faults/planned-fault.js';
@@ -7,6 +8,7 @@ import { isConstant, type LoadMode, startRate } from '../workload/schedule/index
 import { asideOf, groupsOf } from './client-groups.js';
 import { readLayer } from './config-layer.js';
 import type { Driver } from './driver.js';
+import { asOrdinaryGroup, deliveryProblems, type GivenGroup, withDeliveries } from './plan-delivery.js';
 import { readThresholds } from './plan-thresholds.js';
 import { type BenchPlan, groupFields, type PlannedGroup } from './plan-types.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
@@ -14,7 +16,6 @@ import { driverOfUrl } from './store-url.js';
 import { workloadConfig } from './workloads.js';
 
 type Layer = BenchConfigInput | undefined;
-type WrittenGroup = NonNullable<BenchConfigInput['groups']>[string];
 type ParsedGroup = NonNullable<BenchConfig['groups']>[string];
 
 interface Planning {
@@ -26,17 +27,10 @@ interface Planning {
   resolve(layers: readonly Layer[]): BenchPlan;
 }
 
-interface GivenGroup {
-  readonly name: string;
-  /** The group's settings in each layer, and all of them parsed and merged. */
-  readonly written: readonly WrittenGroup[];
-  readonly parsed: ParsedGroup;
-}
-
 /** Every group has a thread of its own, and is compared with every other. */
 const groupsMax = 16;
 /** These keys describe the group, and are not settings of a run. */
-const ownKeys = ['start', 'duration', 'reconnectAfter'];
+const ownKeys = ['start', 'duration', 'reconnectAfter', 'produce', 'topics', 'consume'];
 /** Metrics and tables give these words a meaning of their own. */
 const reservedNames = ['all', 'response', 'service'];
 /** These settings are checked once, for the whole run. */
@@ -51,14 +45,16 @@ export function planGroups(driver: Driver, given: readonly Layer[], resolve: Pla
   const top: Partial<BenchConfig> = Object.assign({}, ...configs);
   const active = givenGroups(given, configs).filter(({ parsed }) => parsed.rate !== 0);
   const layers = given.map((layer) => layer && without(layer, ['groups']));
-  problems.push(...unsupportedProblems(top));
+  problems.push(...unsupportedProblems(top), ...deliveryProblems(active, driver));
   if (problems.length > 0) throw new ConfigurationError(problems);
   const duration = `${top.duration ?? runDurationMs(active, top)}ms`;
   // The top level only supplies defaults, so its own workers need not suffice for its agents and connections.
   const unloaded = { preload: false, workers: 65_536, duration };
   const run = resolve([...layers, ofWholeRun, unloaded]);
   const planning = { driver, layers, run, resolve };
-  const groups = active.flatMap((group) => planGroup(group, planning, problems) ?? []);
+  const ordinary = active.map((group) => asOrdinaryGroup(group, active, driver));
+  const planned = ordinary.flatMap((group) => planGroup(group, planning, problems) ?? []);
+  const groups = withDeliveries(planned, active, problems);
   if (problems.length === 0) problems.push(...togetherProblems(groups, run, top));
   if (problems.length > 0) throw new ConfigurationError(problems);
   const plan = combined(run, groups);

@@ -1,10 +1,12 @@
 // The plan of a run and of its client groups, as plain data. bench-plan.ts resolves it from the configuration.
+
 import type { PlannedFault } from '../faults/index.js';
 import type { Threshold } from '../judge/threshold.js';
 import type { Outcomes } from '../workload/custom-commands/outcomes.js';
 import type { GeneratorSpec, OperationOrder } from '../workload/generators/index.js';
 import type { LoadMode } from '../workload/schedule/index.js';
 import type { PlannedTrace } from '../workload/trace/trace.js';
+import type { PlannedDelivery } from './delivery.js';
 import type { GivenSettings } from './flags.js';
 import type { PlannedCluster } from './plan-cluster.js';
 import type { PlannedConnections } from './plan-connections.js';
@@ -73,6 +75,8 @@ export interface BenchPlan extends PlannedData, PlannedConnections, GivenSetting
   trace?: PlannedTrace | undefined;
   /** Omitted without client groups. With them, the workers and operations above are those of all groups together. */
   groups?: PlannedGroup[];
+  /** Set only in the plan of a group that produces or consumes messages. */
+  delivery?: PlannedDelivery;
 }
 
 /** The fields of a plan that each group has for itself. */
@@ -96,6 +100,7 @@ export const groupFields = [
   'connectionsPerServer',
   'busyPoll',
   'driverOptions',
+  'delivery',
 ] as const;
 
 export interface PlannedGroup {

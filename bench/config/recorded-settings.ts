@@ -294,6 +294,13 @@ const table = {
     compared: 'each key',
     replay: { restore: driverOptionsInput },
   },
+  delivery: {
+    flags: [],
+    write: ({ delivery }) => delivery && { via: delivery.via, from: delivery.from, topics: delivery.topics },
+    // Only a group has this setting, and groups are compared as a whole.
+    compared: 'no',
+    replay: 'derived',
+  },
   groups: {
     flags: [],
     write: (plan): Config['groups'] => plan.groups && groupConfigs(plan),

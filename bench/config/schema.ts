@@ -410,6 +410,12 @@ const group = runSchema
     duration: longDurationMs.optional(),
     /** Each worker opens a new connection after this many operations. The time is reported as `connect`. */
     reconnectAfter: count.optional(),
+    /** Sends messages in place of operations: `pubsub`, `sharded-pubsub`, `stream`, `list` or `watch`. */
+    produce: z.string().optional(),
+    /** The number of channels, streams, lists or key prefixes that a producer sends to. The default is 1. */
+    topics: z.number().int().min(1).max(1000).optional(),
+    /** Receives the messages of the group with this name. See docs/reference/delivery.md. */
+    consume: z.string().optional(),
   });
 
 export const benchConfigSchema = runSchema.extend({

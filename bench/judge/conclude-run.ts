@@ -3,6 +3,7 @@
 
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../results/checks.js';
+import { deliveryChecks } from '../../results/delivery.js';
 import { counted, oneLine } from '../../results/format.js';
 import { recoveryChecks } from '../../results/recovery-checks.js';
 import type { Results, RunEnd } from '../../results/schema.js';
@@ -20,6 +21,7 @@ export function concludeRun(results: Results): Conclusion {
   const ofStore = [
     ...thresholdChecks(results),
     ...(results.verification === undefined ? [] : guaranteeChecks(results.verification)),
+    ...deliveryChecks(results.deliveries),
     ...recoveryChecks(results.faults ?? []),
   ].map((check): Check => {
     if (end.outcome === 'passed' || check.outcome !== 'passed') return check;

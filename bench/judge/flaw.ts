@@ -21,6 +21,7 @@ export const flawKinds = {
   errors: { cause: 'store', severity: 'unusable' },
   'store-overloaded': { cause: 'store' },
   'lower-bound': { cause: 'store' },
+  'messages-missing': { cause: 'store' },
   'reads-missed': { cause: 'run' },
   'keys-ran-out': { cause: 'run' },
   'too-short': { cause: 'run' },

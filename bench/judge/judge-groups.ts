@@ -1,8 +1,10 @@
 // The verdict on a run with client groups. Each group is judged like a run of its own, and the run adds what concerns
 // them all: an early end, the machine, the agents and lost servers.
+
 import type { Flaw } from '../../results/flaws.js';
 import type { Verdict } from '../../results/schema.js';
 import { type FlawCode, severityOf } from './flaw.js';
+import { deliveryFlaws, type JudgedDelivery } from './judge-delivery.js';
 import { verdictOf } from './verdict.js';
 import { sentences, type VerdictInput } from './verdict-input.js';
 
@@ -20,16 +22,21 @@ const affectingOthers: readonly string[] = [
 ] satisfies FlawCode[];
 const causes: readonly Flaw['cause'][] = ['store', 'machine', 'run', 'generator', 'drift'];
 
-export function verdictOfGroups(run: VerdictInput, groups: readonly JudgedGroup[]): Verdict {
+export function verdictOfGroups(
+  run: VerdictInput,
+  groups: readonly JudgedGroup[],
+  consumers: readonly JudgedDelivery[] = [],
+): Verdict {
   const whole = verdictOf(withoutLoad(run));
   if (whole.kind === 'INVALID') return whole;
   // A group that has not started yet cannot be judged.
   const begun = groups.filter(({ input }) => !run.isRunning || input.ok + input.failed > 0);
-  const found = begun.map((group) => groupFlaws(group, run));
+  const found = begun.map((group) => groupFlaws(group, run, consumers));
   // A background group may have few operations. Thresholds check for themselves whether they have enough.
   const isShort = ({ code }: Flaw): boolean => code === 'too-short';
   const areAllShort = found.every((own) => own.some(isShort));
   const all = [...whole.flaws!, ...found.flat().filter((one) => areAllShort || !isShort(one))];
+  all.push(...consumers.flatMap(deliveryFlaws));
   const isInvalid = all.some((one) => severityOf(one) === 'invalid');
   const rank = (one: Flaw): number => (severityOf(one) === 'invalid' ? -1 : causes.indexOf(one.cause));
   const flaws = all.sort((a, b) => rank(a) - rank(b));
@@ -38,13 +45,19 @@ export function verdictOfGroups(run: VerdictInput, groups: readonly JudgedGroup[
   return { kind, reasons: sentences(flaws), flaws };
 }
 
-function groupFlaws({ name, input }: JudgedGroup, { agents, isRunning = false }: VerdictInput): Flaw[] {
+function groupFlaws(
+  { name, input }: JudgedGroup,
+  { agents, isRunning = false }: VerdictInput,
+  consumers: readonly JudgedDelivery[],
+): Flaw[] {
+  // A late producer delays its messages, so its flaws are not its own alone.
+  const isProducer = consumers.some(({ delivery }) => delivery.from === name);
   const machineLoad = agents.length > 0 ? undefined : input.machineLoad;
   const own = { ...input, isRunning, machineLoad, agents: [], serversLost: [], proxyBusyShare: undefined };
   return verdictOf(own)
     .flaws!.filter(({ code }) => !ofWholeRun.includes(code))
     .map((one) => ({
-      ...(!affectingOthers.includes(one.code) && { operation: name }),
+      ...(!isProducer && !affectingOthers.includes(one.code) && { operation: name }),
       ...one,
       problem: `group ${name}: ${one.problem}`,
     }));

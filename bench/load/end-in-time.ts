@@ -12,7 +12,10 @@ const lateMsMin = 250;
 /** How long operations in flight may take after Ctrl-C. */
 const interruptedMsMax = 10_000;
 
-type TimedPlan = Pick<BenchPlan, 'warmUpMs' | 'durationMs' | 'coolDownMs' | 'timeoutMs' | 'retries'>;
+type TimedPlan = Pick<
+  BenchPlan,
+  'warmUpMs' | 'durationMs' | 'coolDownMs' | 'timeoutMs' | 'retries' | 'groups'
+>;
 
 interface Deadlines {
   plan: TimedPlan;
@@ -41,7 +44,9 @@ export async function finishInTime(threads: LoadThreads, deadlines: Deadlines): 
   const { plan, signal, sharedBy } = deadlines;
   // On a busy machine, switching between loads can take longer than their turns.
   const slowdown = sharedBy === undefined ? 1 : 4 * sharedBy;
-  const lastMs = plan.timeoutMs * (1 + plan.retries.max) + graceMs;
+  // Consumers drain for up to one timeout after the last operation.
+  const drains = plan.groups?.some(({ load }) => load.delivery !== undefined) ? 1 : 0;
+  const lastMs = plan.timeoutMs * (1 + plan.retries.max + drains) + graceMs;
   const overdue = new AbortController();
   const late = untilAborted(overdue.signal);
   const expireIn = (ms: number): NodeJS.Timeout | undefined => {

@@ -3,7 +3,9 @@
 
 import type { Routes } from '../../drivers/wire/routes.js';
 import type { GroupRole } from '../config/client-groups.js';
+import type { PlannedDelivery } from '../config/delivery.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
+import type { Acknowledged, Receipts } from '../verify/delivery/delivery-tracker.js';
 import type { ValueDefect, ValueScope } from '../verify/index.js';
 import type { Outcomes } from '../workload/custom-commands/outcomes.js';
 import type { GeneratorSpec, OperationOrder } from '../workload/generators/index.js';
@@ -24,6 +26,7 @@ export interface LoadPlan {
   /** Set only in a client group. `thread` then counts within the group, and `runThread` within the run. */
   role?: GroupRole;
   runThread?: number;
+  delivery?: PlannedDelivery | undefined;
   mode: LoadMode;
   operations: PlannedOperation[];
   /** Overrides how replies are counted. An operation's own rules take precedence. */
@@ -115,6 +118,8 @@ export type ToLoadThread =
   | StartMessage
   /** Start no further operations, finish those in flight, and report. */
   | { kind: 'stop' }
+  /** Tells a consumer that a thread of its producer has finished. */
+  | { kind: 'produced'; acknowledged: Acknowledged | undefined }
   /** Like `stop`, but also closes the driver if the run has not started. */
   | { kind: 'leave' };
 
@@ -153,6 +158,9 @@ export type FromLoadThread =
       pauses?: readonly Pause[];
       /** The number of workers that ran out of keys. */
       keylessWorkers?: number;
+      /** The records of a thread that produces or consumes messages. */
+      acknowledged?: Acknowledged | undefined;
+      consumed?: { receipts: Receipts; foreign: number; disconnects: number; disconnectReason: string };
     };
 
 /** A period in which the process did not run. Times are in microseconds since the start of the run. */

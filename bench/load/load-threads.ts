@@ -6,6 +6,7 @@ import { ExitCode } from '../../platform/exit-codes.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import type { AgentReport } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { isConsumer } from '../config/delivery.js';
 import type { RecordedChunk } from '../workload/trace/index.js';
 import { needsTimerThread } from './choose-pacing.js';
 import { compileLate, isSlowLoad } from './late-compiling.js';
@@ -82,6 +83,7 @@ function threadDied(message: string): RkvError {
 export class LoadThreads {
   readonly count: number;
   readonly #host: LoadHost;
+  readonly #plans: LoadPlan[];
   readonly #threads: LoadThread[];
   readonly #events: LoadThreadsEvents;
   readonly #ready: Promise<unknown>;
@@ -91,7 +93,8 @@ export class LoadThreads {
     this.count = plan.threads;
     this.#host = host;
     this.#events = events;
-    this.#threads = threadPlans(plan, driver).map((own, thread) =>
+    this.#plans = threadPlans(plan, driver);
+    this.#threads = this.#plans.map((own, thread) =>
       host.openThread({
         ...own,
         ...(audit === undefined
@@ -139,6 +142,14 @@ export class LoadThreads {
     for (const thread of this.#threads) thread.postMessage(message);
   }
 
+  #tellConsumers(ended: number, { acknowledged }: ThreadEnd): void {
+    const group = this.#plans[ended]!.delivery?.group;
+    this.#plans.forEach(({ delivery }, thread) => {
+      if (isConsumer(delivery) && delivery!.from === group)
+        this.#threads[thread]!.postMessage({ kind: 'produced', acknowledged });
+    });
+  }
+
   #untilReady(thread: LoadThread): Promise<void> {
     return new Promise((resolve, reject) => {
       thread.on('message', (message: FromLoadThread) => {
@@ -159,6 +170,7 @@ export class LoadThreads {
         else if (message.kind === 'operations') this.#events.onOperations?.(message);
         else if (message.kind === 'finished') {
           if (endsOfAll.some((end) => end === message.end)) this.stop();
+          this.#tellConsumers(thread, message);
           resolve(message);
         }
       });

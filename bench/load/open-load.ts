@@ -1,7 +1,10 @@
 // Assembles a load from its plan and driver: the workload, the schedule, the recorders and the matching load
 // loop.
+
 import type { Driver, DriverOptions, Session, WorkerOptions } from '../config/driver.js';
 import { SliceCounts } from '../faults/index.js';
+import type { Acknowledged } from '../verify/delivery/delivery-tracker.js';
+import { Producer } from './delivery/producer.js';
 import { createDispatch, ScheduleMeter } from './dispatch-load.js';
 import { loadGeneratorResources, resourcesOfPlan } from './generator-resources.js';
 import type { LoadClock, LoadLoopOptions } from './load-loop.js';
@@ -21,13 +24,15 @@ import { Workload } from './workload.js';
 export interface OpenLoad {
   begin(): void;
   stop(): void;
+  /** Only consumers have this method. */
+  produced?(acknowledged: Acknowledged | undefined): void;
   /** Sends any buffered records. */
   flush(): void;
   close(): Promise<void>;
   /** Returns what the thread reports about the load at its end. */
   facts(): Pick<
     Extract<FromLoadThread, { kind: 'finished' }>,
-    'wakeLateMs' | 'hasPolled' | 'pauses' | 'keylessWorkers'
+    'wakeLateMs' | 'hasPolled' | 'pauses' | 'keylessWorkers' | 'acknowledged' | 'consumed'
   >;
 }
 
@@ -47,6 +52,15 @@ export interface LoadParts {
 }
 
 export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
+  if (parts.plan.delivery === undefined) return openOperations(parts);
+  const acknowledged: Acknowledged = new Map();
+  const load = await openOperations(parts, (driver, loop) => new Producer(loop, acknowledged).wrap(driver));
+  return { ...load, facts: () => ({ ...load.facts(), acknowledged }) };
+}
+
+type WrapDriver = (driver: Driver, loop: PromiseLoopOptions) => Driver;
+
+async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => driver): Promise<OpenLoad> {
   const { plan, driver, clock, line, ownsThread, probe, post, onEnd } = parts;
   const timer = line && new PreciseTimer(line, clock);
   const resources = await loadGeneratorResources(resourcesOfPlan(plan));
@@ -89,7 +103,8 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
     slices: plan.countsSlices === true ? new SliceCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
-  const { loop, begin, close } = await openLoop(driver, { meter, pauses, gate: parts.gate, ...common });
+  const gating = { meter, pauses, gate: parts.gate };
+  const { loop, begin, close } = await openLoop(wrap(driver, common), { ...gating, ...common });
   endUs = () => loop.endUs;
   waitedUs = () => loop.waitedUs;
   takeSleptMs = () => loop.takeSleptMs();
@@ -168,7 +183,7 @@ function operationRecorder(
   });
 }
 
-function driverOptionsOf(plan: LoadPlan): DriverOptions {
+export function driverOptionsOf(plan: LoadPlan): DriverOptions {
   const { endpoints, connections, timeoutMs, concurrentWorkers, isBundled, driverOptions: settings } = plan;
   const { connectionsPerServer, ttlMs } = plan;
   return {

@@ -93,5 +93,6 @@ function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
     verify: undefined,
     countsSlices: false,
     trace: undefined,
+    delivery: undefined,
   };
 }

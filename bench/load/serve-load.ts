@@ -4,6 +4,8 @@
 
 import type { MessagePort } from 'node:worker_threads';
 import { reasonOf } from '../../platform/rkv-error.js';
+import { isConsumer } from '../config/delivery.js';
+import { openConsumerLoad } from './delivery/consumer-load.js';
 import { loadDriver } from './find-driver.js';
 import { type Heartbeat, startHeartbeat } from './heartbeat.js';
 import { LoadClock } from './load-loop.js';
@@ -47,6 +49,8 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
 
   const onEnd = (end: LoopEnd, reason?: string): void => void finish(end, reason);
   const opening = loadDriver(plan.driver).then(async (driver) => {
+    if (isConsumer(plan.delivery))
+      return openConsumerLoad({ plan, driver, clock, line, ownsThread, probe, post, onEnd });
     if (plan.mode.kind === 'rate') await rehearse({ plan, driver, line, ownsThread, probe });
     // A ticketed driver never blocks the thread.
     if (driver.openTicketed === undefined) heartbeat = await startHeartbeat(clock);
@@ -60,6 +64,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
       void closed.catch(() => {}).finally(() => port.close());
       return;
     }
+    if (message.kind === 'produced') return load?.produced?.(message.acknowledged);
     if (message.kind !== 'start') {
       isStopped = true;
       load?.stop();

@@ -1,7 +1,9 @@
 // Divides a run among its load threads. Every thread belongs to one client group, so that no group waits for another
 // inside rkv. Workers and threads are numbered within their group, as in a run of its own.
+
 import type { BenchPlan } from '../config/bench-plan.js';
 import { type ClientGroup, groupsOf, unsentOperations } from '../config/client-groups.js';
+import { topicPrefix } from '../config/delivery.js';
 import type { LoadMode } from '../workload/schedule/index.js';
 import { localServers } from './choose-pacing.js';
 import { isSlowLoad } from './late-compiling.js';
@@ -11,7 +13,7 @@ export function threadPlans(run: BenchPlan, driver: LoadPlan['driver']): LoadPla
   const groups = groupsOf(run);
   const launch = run.store?.launch;
   const startedServers = run.cluster?.nodes ?? launch?.cluster?.nodes ?? (launch === undefined ? 0 : 1);
-  const working = groups.filter(({ role }) => !role.isIdle).map(({ plan }) => plan);
+  const working = groups.filter(({ role, plan }) => !role.isIdle || plan.delivery).map(({ plan }) => plan);
   const loadThreads = working.reduce((sum, { threads }) => sum + threads, 0) / (run.agents?.count ?? 1);
   const machine = {
     loadThreads,
@@ -56,9 +58,10 @@ function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
   return { ...shared, isBundled, countsSlices };
 }
 
-function ofGroup({ plan, role }: ClientGroup): Pick<LoadPlan, 'role' | 'mode' | 'operations'> {
+function ofGroup({ plan, role }: ClientGroup): Pick<LoadPlan, 'role' | 'mode' | 'operations' | 'keyPrefix'> {
   const operations = role.isIdle ? unsentOperations : plan.operations;
-  return { role, operations, mode: delayed(plan.mode, role.startMs ?? 0) };
+  const keyPrefix = plan.delivery && !role.isIdle ? topicPrefix(plan) : plan.keyPrefix;
+  return { role, operations, keyPrefix, mode: delayed(plan.mode, role.startMs ?? 0) };
 }
 
 function delayed(mode: LoadMode, startMs: number): LoadMode {

@@ -43,7 +43,9 @@ export class GroupTally extends LoadTally {
 
   constructor(group: ClientGroup, all: readonly ClientGroup[], run: BenchPlan) {
     const { plan, operations } = group;
-    const newTotals = () => new RunTotals(operations, hasServiceTimes(plan), asideNames(run));
+    // Deliveries are no requests of the run, but they are all that a consumer does.
+    const aside = plan.delivery === undefined ? asideNames(run) : [];
+    const newTotals = () => new RunTotals(operations, hasServiceTimes(plan), aside);
     super(plan, newTotals());
     this.group = group;
     this.#run = run;

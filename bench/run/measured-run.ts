@@ -24,6 +24,7 @@ import { ServerMetricsProbe } from '../stores/probes/server-metrics-probe.js';
 import type { StoreProbe } from '../stores/probes/store-probe.js';
 import type { StartedStore } from '../stores/started-store.js';
 import { RunCollector } from './run-collector.js';
+import { deliveriesOf, removeTopics, withOwnTopics } from './run-delivery.js';
 import { RunFaults, type RunFaultsOptions } from './run-faults.js';
 import { RunFiles } from './run-files.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
@@ -99,6 +100,8 @@ export class MeasuredRun {
   readonly #description: string;
   readonly #verification: RunVerification | undefined;
   readonly #threads: LoadThreads;
+  /** The plan with the names of this run's topics. */
+  readonly #withTopics: BenchPlan;
   readonly #parts: Partial<RunParts> = {};
   readonly #stop = (): void => this.#threads.stop();
 
@@ -108,9 +111,10 @@ export class MeasuredRun {
     const via = options.proxies === undefined ? '' : ', through a TCP proxy';
     this.#description = `${store?.description ?? describeTarget(plan)}${via}`;
     this.#verification = options.verification;
+    this.#withTopics = withOwnTopics(plan);
     const parts = this.#parts;
     this.#threads = new LoadThreads({
-      plan: this.#verification?.scoped(plan) ?? plan,
+      plan: this.#verification?.scoped(plan) ?? this.#withTopics,
       driver: found.reference,
       events: {
         onOperations: (report) => this.#verification?.add(report),
@@ -257,6 +261,7 @@ export class MeasuredRun {
     verification: Results['verification'],
   ): Promise<RunOutcome> {
     const { plan, hash, signal, store, storeProbe, host } = this.#options;
+    const agents = host.reports?.();
     const found = resultsOf({
       ...measured,
       versions,
@@ -270,7 +275,8 @@ export class MeasuredRun {
       serversLost: store?.lost ?? [],
       topology: faults.topology,
       collector,
-      agents: host.reports?.(),
+      agents,
+      deliveries: deliveriesOf({ plan, driver: this.#options.found.driver, ends: measured.ends, agents }),
       slicedSides: host.sharedBy,
       verification,
       recorded: files.trace && recordedFacts(files.trace),
@@ -293,6 +299,8 @@ export class MeasuredRun {
     await faults?.end();
     faults?.close();
     await terminateInTime(this.#threads);
+    for (const line of await removeTopics(this.#withTopics, this.#options.found.driver))
+      this.#options.note(line);
     await this.#verification?.removeKeys();
     await files?.close();
   }

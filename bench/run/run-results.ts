@@ -64,6 +64,7 @@ interface ResultsInput {
   startedAtMs: number;
   verification: Results['verification'];
   recorded: Results['recorded'];
+  deliveries?: Results['deliveries'];
 }
 
 export function resultsOf(input: ResultsInput): Results {
@@ -95,6 +96,7 @@ export function resultsOf(input: ResultsInput): Results {
     ),
     ...measured,
     ...(plan.groups && { groups: groups.map(groupResults) }),
+    ...(input.deliveries?.length && { deliveries: input.deliveries }),
     ...(intervals && { intervals }),
     generator,
     ...(verification === undefined ? {} : { verification }),
@@ -187,33 +189,37 @@ function groupResults({ load, tally, facts: { total, schedule, steadyState } }: 
     scheduleLagMs,
     loadThreadUtilization,
     steadyState,
-    beside: tally.group.role.isIdle ? [] : besideOthers(tally),
+    beside: tally.group.role.isIdle && !tally.plan.delivery ? [] : besideOthers(tally),
   };
 }
 
 function judge(
   whole: VerdictInput,
   groups: readonly MeasuredGroup[],
-  run: RunSoFar & { ends?: readonly ThreadEnd[] },
+  run: RunSoFar & Partial<Pick<ResultsInput, 'ends' | 'deliveries'>>,
 ): Verdict {
   if (groups.length === 0) return verdictOf(whole);
   const faults = reportsOfFaults(run);
-  const judged = groups
-    .filter(({ tally }) => !tally.group.role.isIdle)
-    .map(({ load, tally, facts }) => {
-      const { name, firstThread, plan } = tally.group;
-      const ends = run.ends?.slice(firstThread, firstThread + plan.threads) ?? [];
-      const wakeLateMs = Math.max(0, ...ends.map((end) => end.wakeLateMs ?? 0));
-      const generator = { ...threadHealth(load), wakeLateMs, machineCpuShare: whole.machineCpuShare };
-      const input = verdictInput({ ...facts, generator, faults }, { ...load, ends });
-      const own = {
-        end: ends.length === 0 ? input.end : runEnd(ends, false),
-        load: { operations: run.plan.operations, preload: plan.preload },
-        isSteadyLoad: input.isSteadyLoad && tally.stretches.every(({ isConstant }) => isConstant),
-      };
-      return { name, input: { ...input, ...own } };
-    });
-  return verdictOfGroups(whole, judged);
+  const all = groups.map(({ load, tally, facts }) => {
+    const { name, firstThread, plan } = tally.group;
+    const ends = run.ends?.slice(firstThread, firstThread + plan.threads) ?? [];
+    const wakeLateMs = Math.max(0, ...ends.map((end) => end.wakeLateMs ?? 0));
+    const generator = { ...threadHealth(load), wakeLateMs, machineCpuShare: whole.machineCpuShare };
+    const input = verdictInput({ ...facts, generator, faults }, { ...load, ends });
+    const own = {
+      end: ends.length === 0 ? input.end : runEnd(ends, false),
+      load: { operations: run.plan.operations, preload: plan.preload },
+      isSteadyLoad: input.isSteadyLoad && tally.stretches.every(({ isConstant }) => isConstant),
+    };
+    return { name, input: { ...input, ...own } };
+  });
+  const sending = all.filter((_, index) => !groups[index]!.tally.group.role.isIdle);
+  const consumers = run.deliveries?.map((delivery) => {
+    const at = all.findIndex(({ name }) => name === delivery.group);
+    const [delivered] = Object.values(groups[at]!.facts.operations);
+    return { delivery, input: all[at]!.input, medianMs: delivered?.responseTimeMs?.p50 };
+  });
+  return verdictOfGroups(whole, sending, consumers);
 }
 
 type MeasuredFacts = Pick<Results, 'total' | 'operations' | 'errors'> & {

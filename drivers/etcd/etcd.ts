@@ -1,6 +1,7 @@
 // The etcd driver, for etcd 3.4 and later over gRPC or its JSON gateway. `get`, `put` and `delete` are a range, put and
 // deleterange of one key; `scan` is a range with a limit; `cas` and `incr` are transactions.
 // See docs/reference/drivers/etcd.md.
+
 import * as z from 'zod';
 import type { Outcome } from '../../bench/config/driver.js';
 import { parseCounter } from '../../bench/verify/index.js';
@@ -19,6 +20,7 @@ import { withRetries } from '../unmeasured.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { type Login, loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
 import { EtcdClient, type EtcdCluster, etcdCluster, isServing, probeKey } from './etcd-client.js';
+import { etcdWatch } from './etcd-watch.js';
 import { gatewayTransports } from './gateway-transport.js';
 import { grpcTransports, isGrpcInstalled } from './grpc-transport.js';
 import { openError } from './open-error.js';
@@ -45,6 +47,12 @@ export const etcdDriver = keyValueDriver({
   logsIn: true,
   check: ({ options }) => readSettings('etcd', settingsSchema, options),
   resolveSettings: (settings) => ({ transport: defaultTransport(), ...settings }),
+  delivery: {
+    watch: etcdWatch(async (options) => {
+      const settings = readSettings('etcd', settingsSchema, options);
+      return { login: await etcdLogin(settings), secure: await secureOptionsOf(settings.tls) };
+    }),
+  },
   async connect(workerId, options) {
     const settings = readSettings('etcd', settingsSchema, options);
     const serializable = settings.serializable && options.authoritativeReads !== true;

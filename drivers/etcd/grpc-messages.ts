@@ -25,6 +25,7 @@ const key = [1, 'bytes'] as const;
 const definitions = {
   KV: service('Range', 'Put', 'DeleteRange', 'Txn'),
   Auth: service('Authenticate'),
+  Watch: service('Watch'),
   ResponseHeader: message({ revision: [3, 'int64'] }),
   KeyValue: message({ key, mod_revision: [3, 'int64'], value: [5, 'bytes'] }),
   RangeRequest: message({
@@ -61,6 +62,17 @@ const definitions = {
     failure: [3, 'RequestOp[]'],
   }),
   TxnResponse: message({ header, succeeded: [2, 'bool'], responses: [3, 'ResponseOp[]'] }),
+  WatchRequest: message({ create_request: [1, 'WatchCreateRequest'] }),
+  WatchCreateRequest: message({ key, range_end: [2, 'bytes'], start_revision: [3, 'int64'] }),
+  WatchResponse: message({
+    header,
+    created: [3, 'bool'],
+    canceled: [4, 'bool'],
+    compact_revision: [5, 'int64'],
+    cancel_reason: [6, 'string'],
+    events: [11, 'Event[]'],
+  }),
+  Event: message({ kv: [2, 'KeyValue'] }),
   AuthenticateRequest: message({ name: [1, 'string'], password: [2, 'string'] }),
   AuthenticateResponse: message({ header, token: [2, 'string'] }),
 };

@@ -24,9 +24,9 @@ import {
 
 type Grpc = typeof import('@grpc/grpc-js');
 
-interface Library {
+export interface GrpcLibrary {
   readonly grpc: Grpc;
-  readonly methods: Record<EtcdMethod, MethodDefinition<object, EtcdReply>>;
+  readonly methods: Record<EtcdMethod | 'Watch', MethodDefinition<object, EtcdReply>>;
 }
 
 export const grpcPackages = ['@grpc/grpc-js@1', '@grpc/proto-loader@0.8'] as const;
@@ -42,12 +42,17 @@ export function isGrpcInstalled(): boolean {
   }
 }
 
-export async function grpcTransports(settings: TransportOptions): Promise<EtcdTransports> {
+export async function loadGrpc(): Promise<GrpcLibrary> {
   const grpc = await importPackage<Grpc>('etcd', grpcPackages[0]);
   const { fromJSON } = await importPackage<typeof import('@grpc/proto-loader')>('etcd', grpcPackages[1]);
   const loaded = fromJSON(etcdMessages, { keepCase: true, longs: String });
-  const methods = { ...loaded['etcdserverpb.KV'], ...loaded['etcdserverpb.Auth'] } as Library['methods'];
-  const library = { grpc, methods };
+  const services = ['KV', 'Auth', 'Watch'].map((name) => loaded[`etcdserverpb.${name}`]);
+  return { grpc, methods: Object.assign({}, ...services) };
+}
+
+export async function grpcTransports(settings: TransportOptions): Promise<EtcdTransports> {
+  const library = await loadGrpc();
+  const { grpc } = library;
   const shared = settings.options.connections === 'shared' ? new Channels(grpc, settings) : undefined;
   return {
     open: () => new GrpcTransport(library, shared ?? new Channels(grpc, settings), shared === undefined),
@@ -109,7 +114,7 @@ class Channels {
   }
 }
 
-function openChannel(grpc: Grpc, endpoint: Endpoint, secure: SecureOptions | undefined): Client {
+export function openChannel(grpc: Grpc, endpoint: Endpoint, secure: SecureOptions | undefined): Client {
   const target = `dns:${placeOf(routeTo(endpoint))}`;
   const options = { ...channelOptions, 'grpc.default_authority': placeOf(endpoint) };
   if (secure === undefined) return new grpc.Client(target, grpc.credentials.createInsecure(), options);
@@ -123,12 +128,12 @@ function openChannel(grpc: Grpc, endpoint: Endpoint, secure: SecureOptions | und
 }
 
 class GrpcTransport implements EtcdTransport {
-  readonly #library: Library;
+  readonly #library: GrpcLibrary;
   readonly #channels: Channels;
   readonly #ownsChannels: boolean;
   readonly #calls = new Set<ClientUnaryCall>();
 
-  constructor(library: Library, channels: Channels, ownsChannels: boolean) {
+  constructor(library: GrpcLibrary, channels: Channels, ownsChannels: boolean) {
     this.#library = library;
     this.#channels = channels;
     this.#ownsChannels = ownsChannels;

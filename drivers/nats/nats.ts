@@ -1,5 +1,6 @@
 // The nats driver: a NATS KV bucket, through the optional package `@nats-io/kv`. A put succeeds when the bucket's stream has
 // stored it. See docs/reference/drivers/nats.md.
+
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KV, Kvm } from '@nats-io/kv';
@@ -34,6 +35,7 @@ import {
 } from '../wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
 import { GreetingError, openNatsConnection, untilGreeted } from './nats-connection.js';
+import { natsWatch, type OpenBucket } from './nats-watch.js';
 
 const settingsSchema = loginSettings.extend({
   bucket: z
@@ -59,6 +61,7 @@ export const natsDriver = keyValueDriver({
   defaultEndpoint: '127.0.0.1:4222',
   logsIn: true,
   check: ({ options }) => readSettings('nats', settingsSchema, options),
+  delivery: { watch: natsWatch({ open: openStore, nameOf: natsKeyOf }) },
   connect(workerId, options) {
     const place =
       options.connections === 'per-worker' ? `worker ${workerId}` : placeOf(endpointOf(workerId, options));
@@ -66,7 +69,7 @@ export const natsDriver = keyValueDriver({
   },
 });
 
-async function openStore(workerId: number, options: DriverOptions): Promise<KeyValueStore> {
+async function openStore(workerId: number, options: DriverOptions): Promise<KeyValueStore & OpenBucket> {
   const settings = readSettings('nats', settingsSchema, options);
   const { Kvm } = await importPackage<typeof import('@nats-io/kv')>('nats', '@nats-io/kv@3');
   const endpoints = await liveEndpointFirst(workerId, unmeasuredOptions(options));
@@ -84,8 +87,11 @@ async function openStore(workerId: number, options: DriverOptions): Promise<KeyV
     });
     const allow_direct = hasDirect && options.authoritativeReads !== true;
     const measured = new Kvm(jetstreamWithTimeout(opened, options.timeoutMs));
+    const bucket = await measured.open(settings.bucket, { allow_direct });
     return {
-      operations: operationsOn(await measured.open(settings.bucket, { allow_direct }), opened),
+      bucket,
+      connection: opened,
+      operations: operationsOn(bucket, opened),
       maintenance: maintenanceOf(admin, await admin.open(settings.bucket, { allow_direct }), settings.bucket),
       close: () => opened.close(),
     };

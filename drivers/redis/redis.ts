@@ -2,6 +2,7 @@
 // automatically, and follows Sentinels if it is given the name of their master. A null reply to GET counts as
 // `missing`. An error reply is a failure whose code is its first word; error-effects.ts decides whether it is
 // definite.
+
 import * as z from 'zod';
 import {
   type Driver,
@@ -19,6 +20,8 @@ import { connectionCount } from '../wire/session.js';
 import { findCluster } from './cluster/find-cluster.js';
 import { UnreachableMasterError } from './cluster/nodes.js';
 import { openClusterSession } from './cluster/session.js';
+import { redisMechanisms } from './consume/mechanisms.js';
+import { topicServers } from './consume/topic-servers.js';
 import { followCursors } from './follow-cursors.js';
 import { openIndexedSession } from './indexed-session.js';
 import { openKeyScan, supportsScan, together } from './key-scan.js';
@@ -54,6 +57,7 @@ export const redisDriver = defineDriver({
   takesConnectionCount: true,
   ttlLimits: { stepMs: 1 },
   scanIndexKey: 'rkv:scan-index',
+  delivery: redisMechanisms(async (options) => topicServers(options.endpoints, await settingsOf(options))),
   check: (context) =>
     checkConnectionCommands(context, readSettings('redis', redisSettings, context.options).database),
   async openTicketed(context) {

@@ -7,18 +7,27 @@ import type { Fact, Part } from './report-model.js';
 /** Returns one line for each group. */
 export function groupFacts({ groups = [], config }: Results): Part[] {
   const facts = groups.map((group): Fact => {
-    const { concurrentWorkers = 0, operations = [], reconnectAfter } = config.groups?.[group.name] ?? {};
+    const {
+      concurrentWorkers = 0,
+      operations = [],
+      reconnectAfter,
+      delivery,
+    } = config.groups?.[group.name] ?? {};
     const isIdle = operations.length === 0;
     const parts = [
       ...(isIdle
         ? [counted(concurrentWorkers, group.operations.length === 0 ? 'idle connection' : 'worker')]
         : [counted(concurrentWorkers, 'worker'), ...loadTexts(group)]),
+      ...(delivery ? [isIdle ? `consumes ${delivery.from}` : `produces ${delivery.via}`] : []),
       ...(reconnectAfter === undefined ? [] : [`reconnects after ${counted(reconnectAfter, 'operation')}`]),
       ...(group.isPartTime ? [`from ${seconds(group.fromSeconds)} to ${seconds(group.toSeconds)}`] : []),
     ];
     return { name: `Group ${group.name}`, text: parts.join(', ') };
   });
-  const hasClosedLoop = groups.some(({ schedule, total }) => schedule === null && total.ok > 0);
+  const hasClosedLoop = groups.some(
+    ({ name, schedule, total }) =>
+      schedule === null && total.ok > 0 && config.groups?.[name]?.operations?.length,
+  );
   const note = 'The latencies of a closed loop exclude queueing (coordinated omission); see rate';
   return hasClosedLoop ? [...facts, { note }] : facts;
 }

@@ -1,7 +1,9 @@
 // Describes the report of a run. The brief report says each thing once and gives at most one piece of advice.
+
 import { type Check, type Conclusion, conclude, notableChecks, outcomeLabel } from '../checks.js';
 import { oneLine } from '../format.js';
 import type { Results } from '../schema.js';
+import { deliverySection } from './delivery-section.js';
 import { describeFailover } from './describe-failover.js';
 import { clusterSection, faultsSection, phasesSection } from './fault-sections.js';
 import { errorsSection, loadSection, operationsSection } from './operation-sections.js';
@@ -49,6 +51,7 @@ export function describeReport(results: Results, { folder, costs = [] }: ReportC
     findings: [
       faultsSection(results),
       verificationSection(results),
+      deliverySection(results),
       checksSection(results, conclusion?.headline ?? ''),
     ],
     setup: [

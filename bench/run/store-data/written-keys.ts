@@ -23,6 +23,7 @@ import {
   describeSpec,
   type GeneratorSpec,
 } from '../../workload/generators/index.js';
+import { describeDelivery } from './describe-delivery.js';
 
 const reads = ['get', 'get_own_puts', 'scan'];
 /** In every driver, these operations write only the generated key. */
@@ -35,6 +36,7 @@ const inOrder = ['int_to_str', 'to_binstr', 'to_str', 'str_to_bin', 'bin_to_str'
  * read-only run. `place` describes the store. Commands with unknown keys are quoted.
  */
 export function describeWrites(plan: BenchPlan, place: string, driver: Driver): string | undefined {
+  if (plan.delivery !== undefined) return describeDelivery(plan, place, driver);
   return (
     [describeLoadWrites(plan, place), describeWriteOnce(plan, driver)].filter(Boolean).join(' ') || undefined
   );
