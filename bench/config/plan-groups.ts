@@ -28,7 +28,7 @@ interface Planning {
 }
 
 /** Every group has a thread of its own, and is compared with every other. */
-const groupsMax = 16;
+export const groupsMax = 16;
 /** These keys describe the group, and are not settings of a run. */
 const ownKeys = ['start', 'duration', 'reconnectAfter', 'produce', 'topics', 'consume'];
 /** Metrics and tables give these words a meaning of their own. */
@@ -230,7 +230,6 @@ function groupProblems(group: GivenGroup, { driver, run }: Planning): Configurat
       hasOwnConnections(parsed) && connections !== 'per-worker',
       'must be per-worker in a group that is idle or reconnects; set the number with workers',
     ],
-    ['reconnectAfter', reconnectAfter, 'is not supported yet'],
     ['endpoint', endpoints?.length === 0, "is empty; name a server, or remove it to use the run's"],
     [
       'endpoint',

@@ -33,7 +33,12 @@ interface Stretch extends Period {
 
 export class GroupTally extends LoadTally {
   readonly group: ClientGroup;
-  readonly beside: readonly { other: ClientGroup; during: Side; outside: Side }[];
+  readonly beside: readonly {
+    other: ClientGroup;
+    during: Side;
+    outside: Side;
+    aftermath: Map<number, 'backlog' | 'in flight'>;
+  }[];
   readonly stretches: readonly Stretch[];
   readonly #run: BenchPlan;
   readonly #runHasService: boolean;
@@ -58,6 +63,7 @@ export class GroupTally extends LoadTally {
         other,
         during: { totals: newTotals(), ms: 0 },
         outside: { totals: newTotals(), ms: 0 },
+        aftermath: new Map(),
       }));
     this.stretches = stretchesOf({ fromMs: own.fromMs, toMs: steadyToMs(plan) }, all);
     const window = new CollectedWindow(operations.length, plan.mode.kind === 'rate');
@@ -75,7 +81,7 @@ export class GroupTally extends LoadTally {
     this.#merger.add(thread - firstThread, report);
     for (const { series } of this.stretches) series.add(report.fine);
     const boundaryMs = report.index * this.plan.reportIntervalMs;
-    this.#addToSides(report, boundaryMs);
+    this.#addToSides(report, boundaryMs, thread);
     const slices = report.slices && withShiftedOperations(report.slices, firstOperation - this.#unsent);
     return {
       ...moved(report, {
@@ -101,17 +107,24 @@ export class GroupTally extends LoadTally {
     this.#merger.flush();
   }
 
-  /** A window in which the other group starts or ends belongs to neither side. */
-  #addToSides(report: WindowReport, boundaryMs: number): void {
+  /**
+   * A window in which the other group starts or ends belongs to neither side, and so does the next one, in which the
+   * operations in flight end. A backlog that the other group leaves behind counts as its effect.
+   */
+  #addToSides(report: WindowReport, boundaryMs: number, thread: number): void {
     const { reportIntervalMs } = this.plan;
     const own = periodOf(this.group);
     const fromMs = Math.max(own.fromMs, Math.floor(report.fromMs / reportIntervalMs) * reportIntervalMs);
     const window = { fromMs, toMs: Math.min(own.toMs, boundaryMs, report.toMs) };
     if (window.toMs <= window.fromMs) return;
-    for (const { other, during, outside } of this.beside) {
+    for (const { other, during, outside, aftermath } of this.beside) {
       const period = periodOf(other);
-      if (overlap(period, window) && !contains(period, window)) continue;
-      const side = overlap(period, window) ? during : outside;
+      const after = aftermath.get(thread);
+      const isWith = overlap(period, window) || after === 'backlog';
+      if (isWith) aftermath.set(thread, (report.schedule?.backlog ?? 0) > 0 ? 'backlog' : 'in flight');
+      else aftermath.delete(thread);
+      if (overlap(period, window) ? !contains(period, window) : after === 'in flight') continue;
+      const side = isWith ? during : outside;
       side.totals.add(report);
       side.ms += window.toMs - window.fromMs;
     }
