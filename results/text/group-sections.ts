@@ -52,7 +52,7 @@ type Named = OperationStatistics & { name: string };
 /** Returns the totals of the groups that have several operations. */
 export function groupRows({ groups = [] }: Results): Named[] {
   return groups
-    .filter(({ operations }) => operations.length > 1)
+    .filter(({ operations }) => operations.length > 1 && groups.length > 1)
     .map(({ name, total }) => ({ ...total, name }));
 }
 
