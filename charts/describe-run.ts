@@ -1,5 +1,7 @@
 // Describes a run for a chart's header: a one-line summary, and a warning if the results are not reliable.
+
 import type { Conclusion } from '../results/checks.js';
+import { counted } from '../results/format.js';
 import type { Results } from '../results/schema.js';
 import { describeFailover } from '../results/text/describe-failover.js';
 import type { PageFact } from './page/page-run.js';
@@ -20,7 +22,11 @@ export function describeRun(results: Results | null): RunDescription | null {
   const parts = [
     ...(run.name === undefined ? [] : [run.name]),
     results.topology === undefined ? `driver ${config.driver}` : results.target.description,
-    config.mode === 'rate' ? 'open loop' : 'closed loop',
+    results.groups
+      ? counted(results.groups.length, 'group')
+      : config.mode === 'rate'
+        ? 'open loop'
+        : 'closed loop',
     `${count(config.concurrentWorkers)} ${config.concurrentWorkers === 1 ? 'worker' : 'workers'}`,
     lengthOf(run),
     `run ${run.id}`,

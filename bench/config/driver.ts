@@ -425,5 +425,10 @@ export interface TicketedSession {
    * and a `flush` follows.
    */
   abandon?(ticket: number): void;
+  /**
+   * Closes the connection that served the last request of worker `ticket`, and resolves when a new one is ready. It is
+   * called only with `per-worker` connections, between two operations. Without it, `reconnectAfter` is rejected.
+   */
+  readonly reconnect?: ((ticket: number) => Promise<void>) | undefined;
   close(): Promise<void>;
 }

@@ -1,7 +1,7 @@
 // Assembles a load from its plan and driver: the workload, the schedule, the recorders and the matching load
 // loop.
-
-import type { Driver, DriverOptions, Session, WorkerOptions } from '../config/driver.js';
+import { asideOf } from '../config/client-groups.js';
+import type { Driver, DriverOptions, Session, TicketedSession, WorkerOptions } from '../config/driver.js';
 import { SliceCounts } from '../faults/index.js';
 import type { Acknowledged } from '../verify/delivery/delivery-tracker.js';
 import { Producer } from './delivery/producer.js';
@@ -13,6 +13,7 @@ import { OperationRecorder } from './operation-recorder.js';
 import { OwnPauses, PostponedDispatch, type StoppedDuring } from './own-pauses.js';
 import { PreciseTimer, type TimerLine } from './precise-timer.js';
 import { PromiseLoop, type PromiseLoopOptions } from './promise-loop.js';
+import { ReconnectGate, ReopenedSession } from './reconnect-gate.js';
 import type { ThreadProbe } from './resource-probe.js';
 import { SequenceProgress } from './sequence-progress.js';
 import { TicketedLoop } from './ticketed-loop.js';
@@ -68,9 +69,7 @@ async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => d
   const progress = stateDir === undefined ? undefined : new SequenceProgress(stateDir, plan.workerIds);
   const workload = new Workload(plan, { ...resources, progress: progress?.workers });
   const verifier = plan.verify && operationRecorder(plan, workload, clock, post);
-  const recording = plan.record
-    ? new TraceRecorder(plan, workload, (chunk) => post({ kind: 'trace', ...chunk }, [chunk.bytes.buffer]))
-    : undefined;
+  const recording = plan.record ? traceRecorder(plan, workload, post) : undefined;
   const isOpen = plan.mode.kind === 'rate';
   const measuredUs = { from: plan.warmUpMs * 1000, to: (plan.warmUpMs + plan.durationMs) * 1000 };
   const pauses = new OwnPauses(parts.stoppedDuring);
@@ -78,14 +77,16 @@ async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => d
     recorder.dropped(operation, dueUs + pauses.shiftUs),
   );
   const postponed = planned && new PostponedDispatch(planned, pauses);
-  const dispatch = postponed && (parts.gate?.wrap(postponed) ?? postponed);
+  const reconnecting = plan.role?.reconnectAfter === undefined ? undefined : new ReconnectGate(plan);
+  const gate = parts.gate ?? reconnecting;
+  const dispatch = postponed && (gate?.wrap(postponed) ?? postponed);
   let endUs = (): number => Number.POSITIVE_INFINITY;
   let waitedUs = (): number => 0;
   let takeSleptMs = (): number => 0;
   const meter =
     dispatch === undefined || !isOpen ? undefined : new ScheduleMeter(dispatch, measuredUs, () => endUs());
   const recorder = new WindowRecorder({
-    operations: plan.operations.length,
+    operations: plan.operations.length + asideOf(plan.role ?? {}).length,
     reportIntervalMs: plan.reportIntervalMs,
     hasService: isOpen || plan.retries.max > 0,
     hasLag: isOpen,
@@ -103,8 +104,9 @@ async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => d
     slices: plan.countsSlices === true ? new SliceCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
-  const gating = { meter, pauses, gate: parts.gate };
-  const { loop, begin, close } = await openLoop(wrap(driver, common), { ...gating, ...common });
+  const gating = { meter, pauses, gate };
+  const { loop, begin, close, reconnect } = await openLoop(wrap(driver, common), { ...gating, ...common });
+  reconnecting?.use(recorder, reconnect);
   endUs = () => loop.endUs;
   waitedUs = () => loop.waitedUs;
   takeSleptMs = () => loop.takeSleptMs();
@@ -133,6 +135,7 @@ interface OpenLoop {
   loop: Pick<PromiseLoop | TicketedLoop, 'endUs' | 'stop' | 'waitedUs' | 'takeSleptMs'>;
   begin(): void;
   close(): Promise<void>;
+  reconnect: TicketedSession['reconnect'];
 }
 
 /** Opens the driver's sessions and creates the matching loop, a `TicketedLoop` or a `PromiseLoop`. */
@@ -146,13 +149,27 @@ async function openLoop(
     const endpoints = startingAt(plan.thread, driverOptions.endpoints);
     const loop = new TicketedLoop({ ...parts, driverOptions: { ...driverOptions, endpoints } });
     const session = await driver.openTicketed(loop);
-    return { loop, begin: () => loop.begin(session), close: () => session.close() };
+    return {
+      loop,
+      begin: () => loop.begin(session),
+      close: () => session.close(),
+      reconnect: session.reconnect?.bind(session),
+    };
   }
   const loop = new PromiseLoop(parts);
   const optionsOf = (worker: number): WorkerOptions => ({ ...driverOptions, ...loop.optionsOf(worker) });
-  const sessions = await openSessions(driver, plan.workerIds, optionsOf);
+  const opened = await openSessions(driver, plan.workerIds, optionsOf);
+  const reopened =
+    plan.role?.reconnectAfter === undefined
+      ? undefined
+      : opened.map(
+          (first, worker) =>
+            new ReopenedSession(first, () => driver.open!(plan.workerIds[worker]!, optionsOf(worker))),
+        );
+  const sessions = reopened ?? opened;
   return {
     loop,
+    reconnect: (worker) => reopened![worker]!.reopen(),
     begin: () => loop.begin(sessions),
     close: async () => {
       await Promise.allSettled(sessions.map((session) => session.close?.()));
@@ -166,6 +183,12 @@ async function openLoop(
  */
 export function startingAt<T>(first: number, endpoints: readonly T[]): T[] {
   return endpoints.map((_, index) => endpoints[(first + index) % endpoints.length]!);
+}
+
+function traceRecorder(plan: LoadPlan, workload: Workload, post: LoadParts['post']): TraceRecorder {
+  return new TraceRecorder(plan, workload, (chunk) =>
+    post({ kind: 'trace', ...chunk }, [chunk.bytes.buffer]),
+  );
 }
 
 /** Creates the recorder of the history that verification checks. */

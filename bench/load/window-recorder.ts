@@ -118,6 +118,16 @@ export class WindowRecorder {
     if (this.#samples.length > 0) this.#sample(operation, units, responseUs, nowUs);
   }
 
+  /** Records a success that is not a request, such as connecting. It is no sign that the store serves the load. */
+  aside(operation: number, elapsedUs: number, nowUs: number): void {
+    const phase = this.#phaseOf(nowUs - elapsedUs);
+    phase.response[operation]!.record(elapsedUs);
+    phase.service[operation]?.record(elapsedUs);
+    phase.ok[operation]! += 1;
+    phase.units[operation]! += 1;
+    if (this.#samples.length > 0) this.#sample(operation, 1, elapsedUs, nowUs);
+  }
+
   /** Call this after `ok` for a read that found nothing. */
   missing(operation: number, intendedUs: number): void {
     this.#phaseOf(intendedUs).missing[operation]! += 1;

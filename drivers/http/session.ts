@@ -116,6 +116,10 @@ class HttpSession implements TicketedSession, ReplyHandlers {
     this.#wire[ticket]!.abandon('the request timed out');
   }
 
+  reconnect(ticket: number): Promise<void> {
+    return this.#wire[ticket]!.reopen();
+  }
+
   async close(): Promise<void> {
     clearInterval(this.#idleTimer);
     this.#failover.close();

@@ -137,6 +137,19 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     });
   }
 
+  /** Like `open`, for a connection without requests in flight. An attempt that is under way is not started again. */
+  reopen(): Promise<void> {
+    if (['connecting', 'securing', 'handshaking'].includes(this.#state))
+      return new Promise((resolve, reject) => {
+        this.#opening = { resolve, reject };
+      });
+    clearTimeout(this.#timer);
+    this.#socket?.destroy();
+    this.#socket = undefined;
+    this.#takeInFlight();
+    return this.open();
+  }
+
   /** Keeps reconnecting in the background, for a connection that is not open. */
   keepTrying(): void {
     if (this.#state !== 'closed') this.#reconnect();

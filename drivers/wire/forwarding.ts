@@ -34,6 +34,7 @@ export function forwardingSession(session: TicketedSession): TicketedSession {
     flush: () => session.flush(),
     expire: (ticket) => session.expire(ticket),
     abandon: (ticket) => session.abandon?.(ticket),
+    reconnect: session.reconnect?.bind(session),
     close: () => session.close(),
   };
 }

@@ -87,6 +87,7 @@ export async function openWireSession<Writer extends ByteWriter>({
     expire(ticket) {
       connections[connectionOf[ticket]!]!.abandon('an operation took longer than the timeout');
     },
+    reconnect: (ticket) => connections[connectionOf[ticket]!]!.reopen(),
     add(added) {
       for (const connection of added) {
         connection.writeWaiting = writeWaiting;

@@ -1,11 +1,14 @@
 // Translates the command line of memtier_benchmark. The flags that define the requests are translated in
 // memtier-load.ts.
+
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { reasonOf } from '../../../platform/rkv-error.js';
 import { counted } from '../../../results/format.js';
 import { startsStore } from '../../config/bench-plan.js';
+import { readLayer } from '../../config/config-layer.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { prepareRun } from '../../run/prepare-run.js';
+import { memtierGroupFlags, memtierGroups } from './memtier-groups.js';
 import { MemtierLoad, memtierLoadFlags } from './memtier-load.js';
 import { redisAccess, redisAccessFlags } from './redis-access.js';
 import { type FlagTable, GivenFlags, valued } from './tool-flags.js';
@@ -70,17 +73,6 @@ const ignoredFlags = {
 } as const satisfies FlagTable;
 
 const refusedFlags = {
-  staircase: {
-    names: ['--clients-start', '--clients-step', '--step-duration'],
-    takes: 'value',
-    refused:
-      'rkv does not add clients in steps; remove these flags, and add -- --ramp-up 10s to start them gradually',
-  },
-  reconnectInterval: {
-    names: ['--reconnect-interval'],
-    takes: 'value',
-    refused: 'rkv keeps its connections open; remove the flag',
-  },
   offset: {
     names: ['--data-offset'],
     takes: 'value',
@@ -112,6 +104,7 @@ const flags = {
   threads: valued('-t', '--threads'),
   rate: valued('--rate-limiting'),
   ...memtierLoadFlags,
+  ...memtierGroupFlags,
   ...ignoredFlags,
   ...refusedFlags,
 } as const satisfies FlagTable;
@@ -136,13 +129,23 @@ function translateFor(words: readonly string[], overrides: BenchConfigInput, sha
   const pipeline = given.number('pipeline', 1);
   // In cluster mode, a client has a connection to each shard, with its own pipeline and its own rate limit.
   const depth = pipeline * (shards ?? 1);
+  const load = new MemtierLoad(given, { clients, depth }, overrides).config();
+  const durationMs = readLayer({ duration: overrides.duration ?? load.duration }, '').config.duration;
   const config = settings({
     driver,
     ...pipelined(endpoint, { connections: clients, threads, depth }),
     ...access,
     threads: threads === 1 ? undefined : threads,
     ...rateOf(given, pipeline),
-    ...new MemtierLoad(given, { clients, depth }, overrides).config(),
+    ...load,
+    groups: memtierGroups(given, {
+      threads,
+      perThread: clients / threads,
+      depth,
+      isCluster: given.has('clusterMode'),
+      seconds: Number.isFinite(durationMs) ? durationMs! / 1000 : undefined,
+      hasSequentialKeys: JSON.stringify(load.operations).includes('memtier_int'),
+    }),
   });
   given.check();
   if (!given.has('clusterMode') || driver !== 'redis') return { config, notes: given.notes, secrets };

@@ -37,7 +37,8 @@ export async function planSides(files: readonly string[], given: RunArguments): 
 }
 
 /** Returns true if something other than a duration decides how long the run has to be. */
-function hasOtherEnd({ faults, operationsMax, mode }: BenchPlan): boolean {
+function hasOtherEnd({ faults, operationsMax, mode, groups = [] }: BenchPlan): boolean {
+  if (groups.some(({ startMs, durationMs }) => (startMs ?? durationMs) !== undefined)) return true;
   if (faults.length > 0 || Number.isFinite(operationsMax)) return true;
   if (mode.kind === 'max') return mode.rampUpMs !== undefined;
   const { spans, repeats } = mode.schedule.profile;

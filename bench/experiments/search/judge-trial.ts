@@ -12,8 +12,8 @@ import { unitOf, wholeRunMetric } from '../../statistics/index.js';
 import { servedShareMin } from './next-step.js';
 import type { Trial } from './trial.js';
 
-export function trialOf(rate: number, results: Results, folder: string): Trial {
-  const { total, schedule } = results;
+export function trialOf(rate: number, results: Results, folder: string, group?: string): Trial {
+  const { total, schedule } = results.groups?.find(({ name }) => name === group) ?? results;
   const slo = (results.thresholds ?? [])
     .map(({ threshold }) => parseThreshold(threshold))
     .filter((one) => typeof one !== 'string');
@@ -32,7 +32,7 @@ export function trialOf(rate: number, results: Results, folder: string): Trial {
   if (total.opsPerSecond < bound) {
     const blockers = blockingFlaws(
       results,
-      { metric: wholeRunMetric('rate'), is: 'bad', bound },
+      { metric: { ...wholeRunMetric('rate'), operation: group ?? null }, is: 'bad', bound },
       limits.search,
     );
     reasons.push(`only ${Math.round(total.opsPerSecond)} of ${Math.round(offered)} ops/s were served`);

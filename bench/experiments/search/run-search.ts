@@ -39,6 +39,8 @@ interface SearchOptions {
   readonly start: Omit<SearchReport, 'trials' | 'end' | 'capacity' | 'conclusion'>;
   /** If true, a search that ends because the load generator was the bottleneck is inconclusive. */
   readonly strict?: boolean;
+  /** The client group whose rate is searched. */
+  readonly group?: string | undefined;
   /**
    * Runs one trial. `boundBefore` counts the earlier trials at this rate that failed because the load
    * generator was the bottleneck. Resolves with undefined if interrupted.
@@ -75,7 +77,7 @@ export async function runSearch(options: SearchOptions): Promise<ConcludedSearch
       await save({ ...start, trials });
       return undefined;
     }
-    const trial = trialOf(step.rate, outcome.results, outcome.folder);
+    const trial = trialOf(step.rate, outcome.results, outcome.folder, options.group);
     trials.push(trial);
     onTrial(trial, trials);
     await save({ ...start, trials });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
 import { readRate } from '../../../platform/numbers.js';
+import { groupsOf } from '../../config/client-groups.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import { flagText, modeFlags, type RunArguments } from '../../config/flags.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
@@ -22,6 +23,7 @@ interface SearchArguments extends RunArguments {
   repeats: string;
   precision: string;
   resume?: string | undefined;
+  group?: string | undefined;
 }
 
 const { trialDuration, trialWarmUp, confidence } = searchDefaults;
@@ -37,15 +39,18 @@ export const searchCommand: CommandModule<object, SearchArguments> = {
 
 function options(yargs: Argv): Argv {
   const text = { type: 'string', requiresArg: true } as const;
-  return declareFlags(yargs.group(['slo', 'from', 'to', 'repeats', 'precision', 'resume'], 'Search:'), {
-    hidden: ['rate', 'threshold'],
-    help: {
-      results: 'Folder for the results; each search gets a folder in it',
-      json: 'Print the report as JSON',
-      duration: `Length of a trial (default ${trialDuration}); longer where a percentile needs more operations`,
-      warmUp: `Warm-up before each trial (default ${trialWarmUp})`,
+  return declareFlags(
+    yargs.group(['slo', 'from', 'to', 'repeats', 'precision', 'group', 'resume'], 'Search:'),
+    {
+      hidden: ['rate', 'threshold'],
+      help: {
+        results: 'Folder for the results; each search gets a folder in it',
+        json: 'Print the report as JSON',
+        duration: `Length of a trial (default ${trialDuration}); longer where a percentile needs more operations`,
+        warmUp: `Warm-up before each trial (default ${trialWarmUp})`,
+      },
     },
-  })
+  )
     .option('slo', {
       ...text,
       array: true,
@@ -69,6 +74,7 @@ function options(yargs: Argv): Argv {
       default: `${searchDefaults.precision * 100}%`,
       describe: 'Stop searching once the capacity is known to within this percentage',
     })
+    .option('group', { ...text, describe: 'Client group whose rate to vary; the others keep theirs' })
     .option('resume', { ...text, describe: 'Continue the search in this folder' })
     .epilogue(
       `Each trial is a run at a constant offered rate: ${trialWarmUp} of warm-up and ${trialDuration} of measurement, unless you set --warm-up and --duration. It is longer when a percentile needs more operations. Exit code 4: no rate meets the SLO. Exit code 5: the trials were inconclusive.`,
@@ -89,7 +95,12 @@ async function search(given: SearchArguments): Promise<number> {
   const { resume, slo } = given;
   const prepareAt = trialPlanner(await ResolvedConfig.from(given.config), given);
   const first = await prepareAt(settings.from);
-  const start = { slo, settings, confidence, workload: searchHash(first.plan) };
+  const start = {
+    slo,
+    settings,
+    confidence,
+    workload: searchHash(given.group === undefined ? first.plan : (await prepareAt(1)).plan),
+  };
   const earlier = resume === undefined ? [] : await earlierTrials(resume, start);
   const request = { given, needs: new SeriesNeeds([first]), base: first.plan.testDir };
   return runSeries({ kind: 'search', ...request }, async (series) => {
@@ -97,10 +108,13 @@ async function search(given: SearchArguments): Promise<number> {
     const report = await runSearch({
       start,
       earlier,
+      group: given.group,
       strict: given.strict,
       runAt: async (rate, boundBefore) => {
         const { plan, found } = await prepareAt(rate);
-        const durationMs = trialMs({ ...plan, rate, boundBefore });
+        // A longer trial would dilute a group that runs for a fixed time.
+        const isFixed = groupsOf(plan).some(({ isPartTime }) => isPartTime);
+        const durationMs = isFixed ? plan.durationMs : trialMs({ ...plan, rate, boundBefore });
         return series.run({ plan: { ...plan, durationMs, testDir }, found });
       },
       onTrial: (trial, trials) => series.note(trialLine(trial, trials.length)),
@@ -112,8 +126,16 @@ async function search(given: SearchArguments): Promise<number> {
   });
 }
 
-function trialPlanner(config: ResolvedConfig, { slo, ...flags }: SearchArguments) {
+function trialPlanner(config: ResolvedConfig, { slo, group, ...flags }: SearchArguments) {
   const file = config.config;
+  const names = Object.keys(file.groups ?? {});
+  if (config.problems.length === 0 && (group === undefined ? names.length > 0 : !names.includes(group))) {
+    const message =
+      names.length === 0
+        ? 'needs a configuration with groups; remove it'
+        : `must name the group whose rate to vary: ${names.join(' or ')}`;
+    throw new ConfigurationError([{ path: '--group', message }]);
+  }
   return (rate: number): Promise<PreparedRun> =>
     prepareRun(
       config,
@@ -121,10 +143,11 @@ function trialPlanner(config: ResolvedConfig, { slo, ...flags }: SearchArguments
         ...flags,
         ...(flags.duration === undefined && file.duration === undefined ? { duration: trialDuration } : {}),
         ...(flags.warmUp === undefined && file.warmUp === undefined ? { warmUp: trialWarmUp } : {}),
-        rate: `${rate}`,
+        ...(group === undefined && { rate: `${rate}` }),
         threshold: slo,
       },
       { raw: false },
+      group === undefined ? {} : { above: { groups: { [group]: { rate } } } },
     );
 }
 

@@ -6,7 +6,7 @@ import type { Results } from '../../../results/schema.js';
 import type { MeasuredSweep } from '../../../results/sweep.js';
 import { formatBytes, formatDurationMs } from '../../../results/text/formats.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
-import { describeMode, describePhases, describeWorkers } from '../../config/describe-load.js';
+import { describeGroups, describeMode, describePhases, describeWorkers } from '../../config/describe-load.js';
 import { describeSpec } from '../../workload/generators/index.js';
 import { fillPlaceholders, type Parameter, placeholdersOf, valueText } from './parameters.js';
 
@@ -49,6 +49,14 @@ export function loadFacts(plan: BenchPlan): Record<string, string> {
     const { file, speed } = plan.trace;
     return { trace: `trace ${file}`, speed: `speed ${speed}`, workers: describeWorkers(plan) };
   }
+  if (plan.groups !== undefined)
+    return {
+      ...Object.fromEntries(
+        describeGroups(plan).map((text) => [`group ${text.split(' ')[0]}`, `group ${text}`]),
+      ),
+      phases: `${describePhases(plan)} per run`,
+      ...(plan.faults.length > 0 && { faults: describeFaults(plan) }),
+    };
   return {
     operations: plan.operations.map(({ name, weight }) => `${name} ${weight}`).join(' / '),
     workers: describeWorkers(plan),

@@ -2,8 +2,9 @@
 // flags and store arguments. A parameter is a placeholder if a `--store` value contains `{name}`, and
 // otherwise a flag of `bench run`.
 
-import type { ConfigurationProblem } from '../../../platform/configuration-error.js';
+import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
 import { suggestion } from '../../../platform/nearest-name.js';
+import { readFlags } from '../../config/config-layer.js';
 import { type BenchFlags, dashed, flagNames, flagOf, otherNameOf } from '../../config/flags.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { fixedColumns } from './sweep-csv.js';
@@ -11,7 +12,7 @@ import { fixedColumns } from './sweep-csv.js';
 export interface Parameter {
   /** The name as the user wrote it. */
   readonly name: string;
-  /** Undefined for a placeholder. */
+  /** Undefined for a placeholder, and for a setting of a client group such as `report.rate`. */
   readonly flag: keyof BenchFlags | undefined;
   /**
    * A string is parsed like a flag's value. Any other value comes from a file, and is parsed like a
@@ -27,9 +28,13 @@ interface VaryInput {
   readonly lists: Readonly<Record<string, readonly unknown[]>>;
   readonly placeholders: readonly string[];
   readonly flags: BenchFlags;
+  /** The names of the configuration's client groups. */
+  readonly groups?: readonly string[];
 }
 
 const placeholderPattern = /\{([a-z][\w-]*)\}/gi;
+
+const groupSetting = /^([^.]+)\.(.+)$/;
 
 /** These flags choose the stores or label the results, so they are the same for the whole sweep. */
 const fixedFlags = ['store', 'results', 'name', 'tag', 'note'];
@@ -52,7 +57,8 @@ export function readParameters(input: VaryInput, problems: ConfigurationProblem[
   const fromFlags = input.texts.flatMap((text): [string, readonly unknown[]][] => {
     const [, name, list = ''] = /^\s*(?:--)?([^=\s]+)\s*=(.*)$/s.exec(text) ?? [];
     if (name === undefined) return refuse(`"${text}" is not NAME=VALUES; write for example workers=1,4,16`);
-    const hasOwnCommas = commaValues[flagFor(name) as keyof BenchFlags]?.test(list) === true;
+    const hasOwnCommas =
+      commaValues[flagFor(name.replace(/^.*\./, '')) as keyof BenchFlags]?.test(list) === true;
     if (!hasOwnCommas || list.includes(';')) return [[name, splitValues(list)]];
     return refuse(
       `values of ${name} can contain commas, so separate them with semicolons, as in --vary 'operations=get=9,put=1;get=1,put=1'`,
@@ -80,7 +86,16 @@ function findFlag(name: string) {
   return flagNames.find((flag) => [flag, otherNameOf(flag) ?? flag].map(dashed).includes(wanted));
 }
 
-function nameProblem(name: string, flag: ReturnType<typeof findFlag>, { placeholders, flags }: VaryInput) {
+function nameProblem(
+  name: string,
+  flag: ReturnType<typeof findFlag>,
+  { placeholders, flags, groups = [] }: VaryInput,
+) {
+  const [, group] = groupSetting.exec(name) ?? [];
+  if (group !== undefined)
+    return groups.includes(group)
+      ? undefined
+      : `the configuration has no group "${group}"${suggestion(group, groups)}`;
   if (placeholders.includes(name))
     return fixedColumns.includes(name) ? `{${name}} is also a column of sweep.csv; rename it` : undefined;
   if (flag === undefined)
@@ -153,6 +168,20 @@ const switchWords = new Map([
   ['off', false],
 ]);
 
+/** Text is read like the value of the flag with the same name. The schema reports what is wrong with it. */
+function groupValue(setting: string, given: unknown): object {
+  const flag = findFlag(setting);
+  const key = flag ?? setting.replace(/[-_](.)/g, (_, letter: string) => letter.toUpperCase());
+  if (typeof given !== 'string') return { [key]: given };
+  if (/^\d+$/.test(given) && key !== 'duration' && key !== 'start' && (flag === undefined || flag === 'rate'))
+    return { [key]: Number(given) };
+  if (flag === undefined) return { [key]: given };
+  const value = flagOf(flag).type === 'list' ? [given] : given;
+  const { config, problems } = readFlags({ [flag]: value });
+  if (problems.length > 0) throw new ConfigurationError(problems);
+  return config;
+}
+
 /** Returns the flags of one point, and a configuration layer for the values that no flag can express. */
 export function settingsAt(
   flags: BenchFlags,
@@ -161,7 +190,12 @@ export function settingsAt(
 ): { flags: BenchFlags; above: BenchConfigInput } {
   const varied: Record<string, unknown> = { ...flags };
   const above: Record<string, unknown> = {};
-  for (const [position, { flag }] of parameters.entries()) {
+  for (const [position, { name, flag }] of parameters.entries()) {
+    const [, group, setting] = groupSetting.exec(name) ?? [];
+    if (group !== undefined) {
+      const groups = (above.groups ?? {}) as Record<string, object>;
+      above.groups = { ...groups, [group]: { ...groups[group], ...groupValue(setting!, point[position]) } };
+    }
     if (flag === undefined) continue;
     const { type } = flagOf(flag);
     const given = point[position];

@@ -100,7 +100,13 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
     ...placeholdersOf(specs),
     ...(flags.trace !== undefined && variesSpeed ? ['speed'] : []),
   ];
-  const parameters = readParameters({ texts: request.vary, lists: vary, placeholders, flags }, problems);
+  const groups = Object.keys((settings as BenchConfigInput).groups ?? {});
+  const parameters = readParameters(
+    { texts: request.vary, lists: vary, placeholders, flags, groups },
+    problems,
+  );
+  if (slo !== undefined && groups.length > 0)
+    problems.push({ path: '--slo', message: 'cannot be combined with groups; use rkv bench search --group' });
   const repeats = Number(request.repeats ?? fileRepeats ?? defaultRepeats);
   if (slo !== undefined) problems.push(...searchProblems(flags, parameters));
   if (problems.length === 0) problems.push(...sizeProblems(specs.length, parameters, repeats));

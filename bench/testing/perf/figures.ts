@@ -1,4 +1,5 @@
 // Every benchmark of `npm run perf`. docs/performance.md has the results and explains the bounds.
+
 import { comparisonFigures, scheduleFigures, verifyFigures } from './accuracy-figures.js';
 import { charts } from './chart-figure.js';
 import { clusterFigures } from './cluster-figures.js';
@@ -12,6 +13,7 @@ import {
   templatedGet,
   tutorialSetting,
 } from './generator-figures.js';
+import { groupFigures } from './group-figures.js';
 import { httpFigures } from './http-figures.js';
 import { handoffRate, joinLatency, joinThroughput, joinToSettled } from './join-figures.js';
 import { latencyFloorFigures } from './latency-floor-figures.js';
@@ -52,6 +54,7 @@ export const figures: readonly Figure[] = [
   ...scheduleFigures,
   ...latencyFloorFigures,
   ...openLoopFigures,
+  ...groupFigures,
   simulationSpeed,
   ...comparisonFigures,
   ...verifyFigures,
