@@ -28,6 +28,11 @@ const notOfProducer = [
 /** The limit on a producer's workers times its topics, and times the workers of a consumer. Each pair has a record. */
 const pairsMax = 1_000_000;
 
+/** Returns the run's settings that do not apply to the group. */
+export function notInherited({ produce, consume }: ParsedGroup): readonly string[] {
+  return (produce ?? consume) === undefined ? [] : notOfProducer;
+}
+
 export function deliveryProblems(groups: readonly GivenGroup[], driver: Driver): ConfigurationProblem[] {
   return groups.flatMap((group) => {
     const { produce, consume, topics } = group.parsed;
@@ -143,7 +148,6 @@ export function withDeliveries(
       ]),
     );
     const delivery: PlannedDelivery = { via, topics, from, group: name, producerWorkers, producerThreads };
-    const { ttlMs: _, outcomes: __, ...own } = load;
-    return { ...group, load: { ...own, delivery } };
+    return { ...group, load: { ...load, delivery } };
   });
 }

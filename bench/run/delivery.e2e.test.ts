@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
-import { redisCli } from '../testing/redis-cluster.js';
+import { redisCli, startRedisCluster } from '../testing/redis-cluster.js';
 import { runRkv, startRkv, withFolder } from '../testing/run-rkv.js';
 import { resultsOf } from '../testing/store-runs.js';
 import {
@@ -55,7 +55,7 @@ describe.skipIf(redisMissing)('Redis', () => {
       jobs: { produce: 'list', rate: 200, workers: 5, topics: 2 },
       runners: { consume: 'jobs', workers: 4 },
     };
-    const { deliveries, operations, total } = await run({ endpoint, keyPrefix: 'test:', groups });
+    const { deliveries, operations, total } = await run({ endpoint, keyPrefix: 'test:', ttl: '10s', groups });
     const [published, added, pushed] = [await calls('publish'), await calls('xadd'), await calls('rpush')];
     expect(deliveries!.map(({ counts }) => counts)).toMatchObject([
       { ...nothingWrong, sent: published, received: 10 * published },
@@ -66,6 +66,21 @@ describe.skipIf(redisMissing)('Redis', () => {
     expect(total.ok).toBe(published + added + pushed - 1);
     expect((await redisCli(redis.port, 'KEYS', '*')).trim()).toBe('test:jobs');
     expect((await redisCli(redis.port, 'LRANGE', 'test:jobs', '0', '-1')).trim()).toBe('theirs');
+  });
+
+  test('shard channels of a cluster reach their subscribers', async () => {
+    const cluster = await startRedisCluster({ hasReplicas: false });
+    onTestFinished(() => cluster.stop());
+    const groups = {
+      feed: { produce: 'sharded-pubsub', rate: 100, workers: 4, topics: 8 },
+      readers: { consume: 'feed', workers: 8 },
+    };
+    const { deliveries, total } = await run({
+      endpoint: `redis://127.0.0.1:${cluster.masters[0]!.port}`,
+      groups,
+    });
+    expect(total).toMatchObject({ failed: 0, retried: 0 });
+    expect(deliveries![0]!.counts).toMatchObject({ ...nothingWrong, received: total.ok });
   });
 
   test('a dry run announces what is consumed', async () => {

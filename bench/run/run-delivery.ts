@@ -77,7 +77,7 @@ export async function removeTopics(run: BenchPlan, driver: Driver): Promise<stri
         await withMaintenance({ plan, driver }, async (store) => store.deleteKeys!(Buffer.from(prefix)));
     } catch (error) {
       problems.push(
-        `The keys that begin with ${prefix} may remain (${oneLine(reasonOf(error))}); delete them.`,
+        `The keys that begin with ${prefix} may remain (${oneLine(reasonOf(error)).split(';')[0]}); delete them.`,
       );
     }
   }
