@@ -8,7 +8,13 @@ import { isConstant, type LoadMode, startRate } from '../workload/schedule/index
 import { asideOf, groupsOf } from './client-groups.js';
 import { readLayer } from './config-layer.js';
 import type { Driver } from './driver.js';
-import { asOrdinaryGroup, deliveryProblems, type GivenGroup, withDeliveries } from './plan-delivery.js';
+import {
+  asOrdinaryGroup,
+  deliveryProblems,
+  type GivenGroup,
+  notInherited,
+  withDeliveries,
+} from './plan-delivery.js';
 import { readThresholds } from './plan-thresholds.js';
 import { type BenchPlan, groupFields, type PlannedGroup } from './plan-types.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
@@ -163,7 +169,7 @@ function resolveGroup({ written, parsed }: GivenGroup, { layers, run, resolve }:
   });
   const all: Layer[] = [
     // A group with few workers runs on only some of the agents.
-    ...layers.map((layer) => layer && without(layer, ['agents', 'nats'])),
+    ...layers.map((layer) => layer && without(layer, ['agents', 'nats', ...notInherited(parsed)])),
     // The run's preload is meant for the run's store, and a group's own may be a replica.
     endpointsOf(parsed) || isIdle(parsed) ? { preload: false } : undefined,
     hasOwnConnections(parsed) ? { connections: 'per-worker' } : undefined,

@@ -100,6 +100,8 @@ function reachOf(commands: Commands): Pick<CommandRoute, 'everyOf'> {
  * as a key.
  */
 function keysOf(command: Commands[number], reply: ReplyValue | undefined): Word[] {
+  // A shard channel is no key, but it is routed like one.
+  if (/^SPUBLISH$/i.test(sampleOf(command[0]!, 0))) return command.slice(1, 2);
   if (Array.isArray(reply)) return command.filter((word) => reply.includes(sampleOf(word, 0)));
   const hasNone = command.length < 2 || (reply instanceof ErrorReply && /no key/i.test(reply.text));
   // If the server cannot tell, assume that the first argument is the key, as it is for most commands.
