@@ -13,21 +13,14 @@ import { logExcerpt } from './log-excerpt.js';
 import { processTree } from './process-tree.js';
 import { storeEnvironment } from './store-environment.js';
 
-vi.mock('node:fs', async (original) => {
-  const fs = await original<typeof import('node:fs')>();
-  const readFileSync = (path: string, options: never) =>
-    fs.readFileSync(`${path}`.replace(/^\/proc\//, '/none/'), options);
-  return { ...fs, readFileSync };
-});
-
 test('descendants are found without /proc, and a system that cannot list them says so', async () => {
   const shell = spawn('sh', ['-c', 'sleep 60 & echo $!; wait'], { detached: true });
   onTestFinished(() => void process.kill(-shell.pid!, 'SIGKILL'));
   const [child] = await once(shell.stdout, 'data');
-  expect(processTree(shell.pid!)).toEqual([shell.pid, Number(child)]);
+  expect(processTree(shell.pid!, false)).toEqual([shell.pid, Number(child)]);
   vi.stubEnv('PATH', '/none');
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(processTree(shell.pid!)).toBeUndefined();
+  expect(processTree(shell.pid!, false)).toBeUndefined();
 });
 
 test("Homebrew's versioned formulas are searched from the newest", () =>

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 
 /** Returns `pid`, followed by all of its descendants, or undefined if the system does not list processes. */
-export function processTree(pid: number): number[] | undefined {
-  const childrenOf = listsChildren() ? childrenInProc : childrenByPs();
+export function processTree(pid: number, usesProc = listsChildren()): number[] | undefined {
+  const childrenOf = usesProc ? childrenInProc : childrenByPs();
   const tree = (parent: number): number[] => [parent, ...childrenOf!(parent).flatMap(tree)];
   return childrenOf && tree(pid);
 }
