@@ -121,7 +121,7 @@ export class GroupTally extends LoadTally {
       const period = periodOf(other);
       const after = aftermath.get(thread);
       const isWith = overlap(period, window) || after === 'backlog';
-      if (isWith) aftermath.set(thread, (report.schedule?.backlog ?? 0) > 0 ? 'backlog' : 'in flight');
+      if (isWith) aftermath.set(thread, hasBacklog(report) ? 'backlog' : 'in flight');
       else aftermath.delete(thread);
       if (overlap(period, window) ? !contains(period, window) : after === 'in flight') continue;
       const side = isWith ? during : outside;
@@ -129,6 +129,13 @@ export class GroupTally extends LoadTally {
       side.ms += window.toMs - window.fromMs;
     }
   }
+}
+
+/** At a high rate, a few operations are overdue at any moment. */
+const backlogShareMin = 0.1;
+
+function hasBacklog({ schedule }: WindowReport): boolean {
+  return schedule !== null && schedule.backlog > backlogShareMin * schedule.offered;
 }
 
 function overlap(a: Period, b: Period): boolean {
