@@ -122,12 +122,22 @@ async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => d
       timer?.close();
       await close();
     },
-    facts: () => ({
-      wakeLateMs: timer?.lateP99Ms,
-      hasPolled: isOpen && timer === undefined,
-      pauses: pauses.pauses,
-      keylessWorkers: workload.keylessWorkers,
-    }),
+    facts: () => factsOf({ isOpen, timer, pauses, workload }),
+  };
+}
+
+function factsOf(load: {
+  isOpen: boolean;
+  timer: PreciseTimer | undefined;
+  pauses: OwnPauses;
+  workload: Workload;
+}) {
+  const { isOpen, timer, pauses, workload } = load;
+  return {
+    wakeLateMs: timer?.lateP99Ms,
+    hasPolled: isOpen && timer === undefined,
+    pauses: pauses.pauses,
+    keylessWorkers: workload.keylessWorkers,
   };
 }
 
