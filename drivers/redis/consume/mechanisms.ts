@@ -7,7 +7,7 @@ import { ErrorReply } from '../resp/reply-value.js';
 import { type Reading, RespConsumer, type TopicServer } from './resp-consumer.js';
 
 /** Looks up the servers once, and returns a function that picks the one with a topic. */
-export type FindServers = (options: DriverOptions) => Promise<(topic: string) => TopicServer>;
+type FindServers = (options: DriverOptions) => Promise<(topic: string) => TopicServer>;
 
 /** The most entries that a consumer of a stream reads and acknowledges at once. */
 const entriesMax = 100;
