@@ -39,6 +39,16 @@ export function deliveryFlaws({
   ].map((one) => ({ ...one, operation: group, problem: `group ${group}: ${one.problem}` }));
 }
 
+/** A delivery's service time also counts from when it was due, so it includes the delays of a late producer. */
+export function asProducerFlaw(one: Flaw): Flaw {
+  const effects = one.effects.map((own) =>
+    own.metrics.includes('response-time')
+      ? { ...own, metrics: [...new Set([...own.metrics, ...latencies])] }
+      : own,
+  );
+  return { ...one, effects };
+}
+
 function missingFlaws({ counts }: Delivery): Flaw[] {
   const missing = counts && counts.lost + counts.outstanding;
   if (missing === 0) return [];
