@@ -4,7 +4,7 @@
 import type { Flaw } from '../../results/flaws.js';
 import type { Verdict } from '../../results/schema.js';
 import { type FlawCode, severityOf } from './flaw.js';
-import { deliveryFlaws, type JudgedDelivery } from './judge-delivery.js';
+import { asProducerFlaw, deliveryFlaws, type JudgedDelivery } from './judge-delivery.js';
 import { verdictOf } from './verdict.js';
 import { sentences, type VerdictInput } from './verdict-input.js';
 
@@ -58,7 +58,7 @@ function groupFlaws(
     .flaws!.filter(({ code }) => !ofWholeRun.includes(code))
     .map((one) => ({
       ...(!isProducer && !affectingOthers.includes(one.code) && { operation: name }),
-      ...one,
+      ...(isProducer ? asProducerFlaw(one) : one),
       problem: `group ${name}: ${one.problem}`,
     }));
 }
