@@ -166,7 +166,7 @@ export function scanLength(value: Buffer): number {
 export function readSettings<T extends z.ZodObject>(
   driver: string,
   schema: T,
-  { settings }: DriverOptions,
+  { settings }: Pick<DriverOptions, 'settings'>,
 ): z.output<T> {
   const parsed = schema.safeParse(settings);
   if (parsed.success) return parsed.data;

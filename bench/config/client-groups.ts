@@ -122,13 +122,15 @@ export function groupAnnotations(plan: BenchPlan, endMs = Number.POSITIVE_INFINI
 }
 
 /** Returns the plan as it runs on a store. `resolve` fills in a driver's defaults. */
-export function withDriverOptions(
+export async function withDriverOptions(
   plan: BenchPlan,
-  resolve: (options: BenchPlan['driverOptions']) => BenchPlan['driverOptions'],
-): BenchPlan {
-  const groups = plan.groups?.map((group) => ({
-    ...group,
-    load: { ...group.load, driverOptions: resolve(group.load.driverOptions) },
-  }));
-  return { ...plan, driverOptions: resolve(plan.driverOptions), ...(groups && { groups }) };
+  resolve: (load: Pick<BenchPlan, 'driverOptions' | 'endpoints'>) => Promise<BenchPlan['driverOptions']>,
+): Promise<BenchPlan> {
+  const groups = await Promise.all(
+    (plan.groups ?? []).map(async (group) => ({
+      ...group,
+      load: { ...group.load, driverOptions: await resolve({ ...plan, ...group.load }) },
+    })),
+  );
+  return { ...plan, driverOptions: await resolve(plan), ...(plan.groups && { groups }) };
 }

@@ -231,10 +231,13 @@ export interface Driver {
   /** Default benchmark settings for this driver. The configuration and flags override them. */
   readonly defaults?: BenchConfigInput;
   /**
-   * Returns `driverOptions` with the defaults that depend on this installation filled in. The run uses the result
-   * on every agent, and records it.
+   * Returns `driverOptions` with the defaults that depend on this installation or on the server filled in. The
+   * run uses the result on every agent, and records it.
    */
-  resolveSettings?(settings: DriverOptions['settings']): DriverOptions['settings'];
+  resolveSettings?(
+    settings: DriverOptions['settings'],
+    endpoints: DriverOptions['endpoints'],
+  ): Promise<DriverOptions['settings']>;
   /**
    * Opens the session of worker `workerId` (1 to N). If it throws, the run does not start and the message is
    * shown.

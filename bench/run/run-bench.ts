@@ -1,6 +1,7 @@
 // Runs a plan from start to finish. It sets up servers, agents and preloaded records, and delegates the load
 // to MeasuredRun. Servers that it started are always stopped.
 
+import type { BenchPlan } from '../config/bench-plan.js';
 import { withDriverOptions } from '../config/client-groups.js';
 import { needProxy } from '../faults/planned-fault.js';
 import type { RemoteAgents } from '../load/agents/index.js';
@@ -70,8 +71,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
       if (agents === undefined) return undefined;
     }
     const host = agents ?? slices?.unmeasuredHost ?? localHost;
-    const resolved = withDriverOptions(plan, (given) => found.driver.resolveSettings?.(given) ?? given);
-    const served = { ...resolved, endpoints: store?.endpoints ?? plan.endpoints };
+    const served = await servedPlan(options, store);
     slices?.onStore(store);
     // The probe follows the wall clock, on which the warm-ups of all loads pass before the measurement.
     const probed = { ...served, warmUpMs: plan.warmUpMs * (slices?.host.sharedBy ?? 1) };
@@ -114,6 +114,15 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     await store?.stop();
     await endSpare?.();
   }
+}
+
+/** Fills in the addresses of a store that rkv started, and the driver's defaults for this store. */
+async function servedPlan({ plan, found }: RunOptions, store: StartedStore | undefined): Promise<BenchPlan> {
+  const resolved = await withDriverOptions(plan, async ({ driverOptions, endpoints }) => ({
+    ...((await found.driver.resolveSettings?.(driverOptions, store?.endpoints ?? endpoints)) ??
+      driverOptions),
+  }));
+  return { ...resolved, endpoints: store?.endpoints ?? plan.endpoints };
 }
 
 /** Runs the measured load, through proxies if a fault needs them. */

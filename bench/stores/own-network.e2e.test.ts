@@ -1,7 +1,7 @@
 // A run with a partition takes place in a network namespace. Checks that it can still be watched and stopped
-// from outside, and that what cannot work there is rejected before the run.
+// from outside, and that what cannot work there is reported before the run.
 import { readdirSync, readFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { killLeftovers, runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
@@ -46,27 +46,36 @@ describe.skipIf(ownNetworkMissing() !== undefined)(
         await expect(fetch(page)).rejects.toThrow();
       }));
 
-    test('warns about settings and rejects commands that cannot work there', () =>
+    test('warns about settings that cannot work there', () =>
       withFolder(async (folder) => {
         const outside = `http://127.0.0.1:${await freePort()}`;
         const watched = ['--sink', `otlp:${outside}`, '--server-metrics', `${outside}/metrics`];
-        const config = join(folder, 'side.json');
-        await writeFile(
-          config,
-          JSON.stringify({ faults: [{ at: '1s', kind: 'partition', target: 2, duration: '1s' }] }),
-        );
-        const [run, compare] = await Promise.all([
-          runRkv(['bench', 'check', ...load, ...watched], folder),
-          runRkv(['bench', 'compare', config, config], folder),
-        ]);
+        const run = await runRkv(['bench', 'check', ...load, ...watched], folder);
         expect(run).toMatchObject({
           code: 0,
           stdout: expect.stringMatching(/OTLP collector cannot.*URL cannot/s),
         });
-        expect(compare).toMatchObject({
-          code: 3,
-          stderr: expect.stringContaining('needs a network namespace'),
-        });
+      }));
+
+    test('is also created for a command with several runs', () =>
+      withFolder(async (folder) => {
+        const trial = ['--from', '50', '--to', '50', '--repeats', '1', '--duration', '1s', '--warm-up', '0s'];
+        const faulted = [
+          '--nodes',
+          '2',
+          '--ring-size',
+          '8',
+          '--fault',
+          '300ms partition node2 300ms',
+          '--slo',
+          'errors < 99%',
+          '--no-charts',
+        ];
+        const { stdout, stderr } = await runRkv(['bench', 'search', ...trial, ...faulted, '--json'], folder);
+        expect(stdout, stderr).not.toBe('');
+        const { trials } = JSON.parse(stdout);
+        const { faults } = JSON.parse(await readFile(join(folder, trials[0].folder, 'results.json'), 'utf8'));
+        expect(faults).toMatchObject([{ kind: 'partition', state: expect.not.stringMatching('failed') }]);
       }));
   },
 );

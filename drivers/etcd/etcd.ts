@@ -19,17 +19,17 @@ import {
 import { withRetries } from '../unmeasured.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { type Login, loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
+import { installedTransport, speaksOnlyHttp1 } from './default-transport.js';
 import { EtcdClient, type EtcdCluster, etcdCluster, isServing, probeKey } from './etcd-client.js';
 import { etcdWatch } from './etcd-watch.js';
 import { gatewayTransports } from './gateway-transport.js';
-import { grpcTransports, isGrpcInstalled } from './grpc-transport.js';
+import { grpcTransports } from './grpc-transport.js';
 import { openError } from './open-error.js';
 import type { EtcdMethod, EtcdReply } from './transport.js';
 
-const defaultTransport = (): 'grpc' | 'gateway' => (isGrpcInstalled() ? 'grpc' : 'gateway');
 const settingsSchema = loginSettings.extend({
   serializable: z.boolean().default(false),
-  transport: z.enum(['grpc', 'gateway']).default(defaultTransport),
+  transport: z.enum(['grpc', 'gateway']).default(installedTransport),
 });
 /** As a `range_end`, a zero byte means "through the last key". */
 const lastKey = Buffer.alloc(1);
@@ -46,7 +46,13 @@ export const etcdDriver = keyValueDriver({
   defaultEndpoint: '127.0.0.1:2379',
   logsIn: true,
   check: ({ options }) => readSettings('etcd', settingsSchema, options),
-  resolveSettings: (settings) => ({ transport: defaultTransport(), ...settings }),
+  async resolveSettings(given, [endpoint]) {
+    const { transport, tls } = readSettings('etcd', settingsSchema, { settings: given });
+    if (given.transport !== undefined || transport === 'gateway' || endpoint === undefined)
+      return { transport, ...given };
+    const isGateway = await speaksOnlyHttp1({ ...endpoint, secure: await secureOptionsOf(tls) });
+    return { ...given, transport: isGateway ? 'gateway' : transport };
+  },
   delivery: {
     watch: etcdWatch(async (options) => {
       const settings = readSettings('etcd', settingsSchema, options);
