@@ -20,9 +20,9 @@ let checkout: string;
 
 beforeEach(() => {
   checkout = mkdtempSync(join(tmpdir(), 'rkv-build-'));
-  for (const folder of ['server', 'bench', 'drivers', 'charts/page', 'results', 'platform'])
+  for (const folder of ['server', 'bench', 'drivers', 'charts/page', 'results/text', 'platform'])
     mkdirSync(join(checkout, folder), { recursive: true });
-  for (const file of ['bin/build.js', 'bin/rkv.js', 'tsconfig.json', 'package.json'])
+  for (const file of ['bin/build.js', 'bin/rkv.js', 'platform/v8-flags.ts', 'tsconfig.json', 'package.json'])
     cpSync(join(root, file), join(checkout, file));
   symlinkSync(join(root, 'node_modules'), join(checkout, 'node_modules'));
   for (const file of ['page.ts', 'report-page.ts', 'page.css', 'report.css', 'index.html'])

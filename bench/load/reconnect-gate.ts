@@ -88,7 +88,8 @@ export class ReconnectGate implements LoadGate {
       await sleep(retryPauseMs, undefined, { ref: false });
       if (loop.isEnding) return;
     }
-    this.#startWorkers(worker, worker + 1);
+    // An operation that started after the end would reach the store, but count in no total.
+    if (!loop.isEnding) this.#startWorkers(worker, worker + 1);
   }
 
   /** Makes one attempt. It counts as in flight, so the thread keeps watching its sockets and the run waits for it. */

@@ -46,8 +46,10 @@ describe.skipIf(redisMissing)('client groups', () => {
       const [, reads, late, churn] = results.groups!;
       const connects = operations['churn.connect']!.ok;
       // Each of the two threads first asks whether the server is a cluster, and the query is a connection too.
-      expect((await other.counter('total_connections_received:')) - before).toBe(5 + 1 + connects + 3);
-      expect(churn!.total.ok).toBe(await other.counter('cmdstat_dbsize:calls='));
+      // The last connection or request of `churn` can fall just after the measured phase.
+      const connections = (await other.counter('total_connections_received:')) - before;
+      expect(connections - (5 + 1 + connects + 3)).toBeOneOf([0, 1]);
+      expect((await other.counter('cmdstat_dbsize:calls=')) - churn!.total.ok).toBeOneOf([0, 1]);
       expect(churn!.total.ok - 3 * connects).toBeOneOf([0, 1, 2, 3]);
       expect(reads!.total).toMatchObject({ ok: await main.counter('cmdstat_get:calls='), missing: 0 });
       expect(late!.total.ok).toBe(await main.counter('cmdstat_echo:calls='));
