@@ -1,5 +1,6 @@
 // Crosses every flaw with every command. Each row plants one problem in the input of a verdict, and says which
 // conclusions about throughput and p99 the run can still support. no-false-pass.e2e.test.ts does the same with real runs.
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { AgentReport, Results } from '../../results/schema.js';
@@ -16,6 +17,7 @@ import { measuredRow } from '../experiments/sweep/run-row.js';
 import { syntheticSweep } from '../experiments/sweep/testing/synthetic-sweep.js';
 import { historyOf } from '../experiments/trend/history.js';
 import { type FlawCode, flawKinds } from '../judge/flaw.js';
+import { deliveryFlaws } from '../judge/judge-delivery.js';
 import { limits } from '../judge/limits.js';
 import { flawsOf } from '../judge/run-flaws.js';
 import { good, latencies, schedule, silence, verification } from '../judge/testing/verdict-inputs.js';
@@ -30,6 +32,8 @@ interface Row {
   code: FlawCode;
   input?: Partial<VerdictInput>;
   shape?: RunShape;
+  /** The counts of a consuming group. */
+  delivered?: { lost: number; outstanding: number };
   rate: Supports;
   p99: Supports;
   /** The run did not measure a working store, so nothing may be ranked or passed by comparison with it. */
@@ -98,6 +102,7 @@ const rows: Row[] = [
     p99: 'both',
   },
   { code: 'lower-bound', shape: { dropped: 5000 }, rate: 'both', p99: 'bad' },
+  { code: 'messages-missing', delivered: { lost: 500, outstanding: 0 }, rate: 'both', p99: 'bad' },
   { code: 'keys-ran-out', input: { keylessWorkers: 9 }, rate: 'both', p99: 'bad' },
   {
     code: 'too-short',
@@ -147,11 +152,18 @@ const rows: Row[] = [
 ];
 
 /** The run measures 1,000 ops/s and a p99 of 5 ms, of which 1 ms is service time. `speed` scales both. */
-function runOf({ input, shape }: Partial<Row>, speed = 1): Results {
+function runOf({ input, shape, delivered }: Partial<Row>, speed = 1): Results {
   const own = syntheticStatistics({ rate: 1000 * speed, p99: 5 / speed, ...shape });
   const total = { ...own, serviceTimeMs: { ...own.serviceTimeMs!, p99: 1 } };
   const { config } = syntheticRun();
   const verdict = verdictOf({ ...good, ...input });
+  if (delivered !== undefined) {
+    const delivery = { group: 'readers', counts: delivered } as never;
+    Object.assign(verdict, {
+      kind: 'UNSTABLE',
+      flaws: deliveryFlaws({ delivery, input: good, medianMs: 1 }),
+    });
+  }
   return syntheticRun({}, { total, operations: { get: total }, verdict, config: { ...config, mode: 'max' } });
 }
 

@@ -94,7 +94,8 @@ test('the round trips cover every field that a configuration can set', async () 
   const unchanged = recordedSettings
     .map(([field]) => field)
     .filter((field) => new Set(all.map(({ results }) => JSON.stringify(results.config[field]))).size === 1);
-  expect(unchanged).toEqual(['trace', 'groups', 'strict']);
+  // Only a group has `delivery`, and a run with groups cannot be replayed.
+  expect(unchanged).toEqual(['trace', 'delivery', 'groups', 'strict']);
 });
 
 test('a comparison names every compared field that differs', async () => {
