@@ -37,7 +37,7 @@ export function scopeOf(results: Measured, prefix: string | null): string | null
   return meanings.length === 1 ? meanings[0]! : prefix;
 }
 
-/** Null stands for the whole run. Returns undefined if the prefix is unknown or ambiguous. */
+/** Null means the whole run. Returns undefined if the prefix is unknown or ambiguous. */
 export function statisticsOf(results: Measured, prefix: string | null): OperationStatistics | undefined {
   if (prefix === null) return results.total;
   const [name, other] = meaningsIn(results, prefix);

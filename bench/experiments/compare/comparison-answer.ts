@@ -65,7 +65,7 @@ function outlookText(open: readonly Row[], seconds: number, margin: string): str
   );
   const time = seconds < 120 ? `${10 * Math.ceil(seconds / 10)} s` : `${Math.ceil(seconds / 60)} min`;
   if (!Number.isFinite(passed))
-    return `that is too few pairs to decide, so raise --max-time${Number.isFinite(seconds) ? ` to at least ${time}` : ''}`;
+    return `there were too few pairs to decide, so raise --max-time${Number.isFinite(seconds) ? ` to at least ${time}` : ''}`;
   const step = passed < 0.1 ? 1000 : 100;
   const shown = `a tolerance of ${percent(Math.ceil(passed * step) / step)} would pass`;
   if (seconds > secondsShownMax)

@@ -38,7 +38,7 @@ export function measuredFiles({ plan, found }: Pick<PreparedRun, 'plan' | 'found
 export class FileDigests {
   readonly #known = new Map<string, { stamp: string; digest: string }>();
 
-  /** A folder stands for the JavaScript files in it. A pipe or device is not read. */
+  /** For a folder, this hashes its JavaScript files. A pipe or device is not read. */
   async of(path: string): Promise<string> {
     const files = filesAt(path);
     const stamp = files.map((file) => statSync(file)).map(({ ino, size, ctimeMs }) => [ino, size, ctimeMs]);

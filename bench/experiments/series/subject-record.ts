@@ -30,7 +30,7 @@ export class SubjectChangedError extends RkvError {
 
   constructor(change: string) {
     super(
-      `${change} since the earlier runs, so new runs cannot be combined with them; undo the change, or start again without --resume`,
+      `${change} since the earlier runs, so new runs cannot be combined with them; undo the change, or measure again from the start`,
     );
   }
 }

@@ -1,4 +1,4 @@
-// Lets one of several loads in a thread run in slices. Each load has a clock of its own, which stands still
+// Lets one of several loads in a thread run in slices. Each load has its own clock, which is paused
 // between its slices, so its loop, schedule, timeouts and windows see one uninterrupted run. A slice ends only
 // when nothing is in flight, so the time that its last operations take is never lost.
 import { performance } from 'node:perf_hooks';
@@ -102,7 +102,7 @@ export class SliceGate implements LoadGate {
 }
 
 class SliceClock extends LoadClock {
-  /** The time at which the clock stands, or NaN while it runs. */
+  /** The time at which the clock was paused, or NaN while it runs. */
   #pausedUs = Number.NEGATIVE_INFINITY;
 
   override startAt(start: Pick<StartMessage, 'atUs' | 'atEpochMs'>): void {
