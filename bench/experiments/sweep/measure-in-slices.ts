@@ -2,7 +2,6 @@
 // all of them alike.
 import { relative } from 'node:path';
 import type { SweepRun } from '../../../results/sweep.js';
-import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { drawCharts } from '../../run/draw-charts.js';
 import { measurePair } from '../paired/measure-pair.js';
 import type { SlicedRun } from '../paired/sliced-side.js';
@@ -17,17 +16,14 @@ import { measuredRow } from './run-row.js';
 export async function measureInSlices(
   turns: readonly TurnContext[],
 ): Promise<MeasuredTurn[] | string | undefined> {
-  const { series, plan, turn, charts } = turns[0]!;
+  const { series, plan, turn, charts, shared } = turns[0]!;
   const sides = [];
   for (const { turn, folder } of turns) {
     const prepared = await plan.prepare(turn.point, turn.storeIndex);
     sides.push({ ...prepared, label: turn.store, plan: { ...prepared.plan, testDir: folder } });
   }
-  const shared = new SharedThreads();
   const index = turn.point + turn.repeat - 1;
-  const pair = await measurePair({ series, sides, shared, index, hasLongSlice: true }).finally(() =>
-    shared.close(),
-  );
+  const pair = await measurePair({ series, sides, shared, index, hasLongSlice: true });
   if (pair.kind !== 'measured') return pair.kind === 'unsuitable' ? pair.reason : undefined;
   if (charts) for (const { folder } of pair.runs) await drawCharts(folder, () => {});
   return pair.runs.map((run) => ({

@@ -1,7 +1,9 @@
 // A turn of a sweep measures one store at one point once. This file has the plain way to do that: a single run.
+
 import { relative } from 'node:path';
 import type { Results } from '../../../results/schema.js';
 import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
+import type { SharedThreads } from '../../load/paired/shared-threads.js';
 import { progressText } from '../series/progress-text.js';
 import type { Series } from '../series/series.js';
 import type { SweepPlan } from './plan-sweep.js';
@@ -21,6 +23,8 @@ export interface TurnContext {
   readonly folder: string;
   /** Whether to draw the charts of the run. */
   readonly charts: boolean;
+  /** The load threads for slices. They last for the whole sweep, because a new thread is slow for a second or two. */
+  readonly shared: SharedThreads;
 }
 
 export interface MeasuredTurn {

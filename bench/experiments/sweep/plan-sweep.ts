@@ -49,7 +49,7 @@ export interface SweepRequest {
   readonly repeats: string | undefined;
   /** If set, each store's capacity is searched for. */
   readonly slo?: readonly string[] | undefined;
-  /** By default, several stores are measured in slices wherever that works. */
+  /** The default is whole runs, because a store's own throughput can be lower in slices. */
   readonly method?: 'slices' | 'runs' | undefined;
 }
 
@@ -65,7 +65,7 @@ export interface SweepPlan
   readonly needs: SeriesNeeds;
   readonly slo: SweepRequest['slo'];
   readonly method: SweepRequest['method'];
-  /** The points that cannot be measured in slices. Undefined if the sweep does not use slices at all. */
+  /** Empty if the sweep starts in slices, and undefined if it uses whole runs. */
   readonly wholeRuns: MeasuredSweep['wholeRuns'];
   /**
    * Builds the plan for one run. Plans are rebuilt on demand instead of stored, so that memory does not grow
@@ -175,23 +175,19 @@ function cellPlanner(
   };
 }
 
+/** Throws if the user asked for slices and they do not apply. */
 function wholeRunPoints(
   { method, slo }: SweepRequest,
   stores: number,
   obstacles: readonly (SliceObstacle | undefined)[],
 ): MeasuredSweep['wholeRuns'] {
+  if (method !== 'slices') return undefined;
   const never = stores < 2 ? 'there is only one store' : slo && 'a search needs whole runs';
-  const points = obstacles.flatMap((obstacle, point) =>
-    obstacle === undefined || (method === 'slices' && obstacle.canBeOverruled)
-      ? []
-      : [{ point, reason: obstacle.reason }],
-  );
-  const reason = never ?? points[0]?.reason;
-  if (method === 'slices' && reason !== undefined)
-    throw new ConfigurationError([
-      { path: '--method', message: `slices do not apply, because ${reason}; use --method runs` },
-    ]);
-  return method === 'runs' || never !== undefined ? undefined : points;
+  const reason = never ?? obstacles.find((obstacle) => obstacle?.canBeOverruled === false)?.reason;
+  if (reason === undefined) return [];
+  throw new ConfigurationError([
+    { path: '--method', message: `slices do not apply, because ${reason}; remove --method` },
+  ]);
 }
 
 /** With too few workers, a search finds the capacity of its connections instead of the store's. */

@@ -19,6 +19,7 @@ import {
 import { cellName, pointName } from '../../../results/sweep-text.js';
 import { fileLabel } from '../../../results/tables.js';
 import { formatDurationMs } from '../../../results/text/formats.js';
+import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { ResultsFolderError } from '../../report/files/index.js';
 import { turns } from '../interleave.js';
 import { readSavedState, resumeRefused } from '../series/run-series.js';
@@ -144,7 +145,15 @@ interface SweepOptions {
  * Performs the remaining runs, or as many as complete before an interruption. A run that fails is recorded as
  * FAILED.
  */
-export async function runSweep(series: Series, options: SweepOptions): Promise<Sweep> {
+export function runSweep(series: Series, options: SweepOptions): Promise<Sweep> {
+  const shared = new SharedThreads();
+  return measureRemaining(series, { ...options, shared }).finally(() => shared.close());
+}
+
+async function measureRemaining(
+  series: Series,
+  options: SweepOptions & Pick<TurnContext, 'shared'>,
+): Promise<Sweep> {
   const { plan, start, strict } = options;
   const update = (sweep: MeasuredSweep): Promise<Sweep> =>
     save(series, analyzeSweep({ ...sweep, mainMetric: mainMetricOf(plan, sweep.runs) }, { strict }));
@@ -157,8 +166,7 @@ export async function runSweep(series: Series, options: SweepOptions): Promise<S
     if (measured === undefined) break;
     const rows = typeof measured === 'string' ? [] : measured;
     const next = rows.reduce((grown: MeasuredSweep, one, at) => withTurn(grown, turns[at]!, one), sweep);
-    const bias = (): string | undefined =>
-      turns.length > 1 ? sliceBias(next, point, { mayBeUnseen: plan.method === 'slices' }) : undefined;
+    const bias = (): string | undefined => (turns.length > 1 ? sliceBias(next, point) : undefined);
     const unsuitable = typeof measured === 'string' ? measured : bias();
     sweep = await update(unsuitable === undefined ? next : withoutSlices(next, point, unsuitable));
     done.runs += turns.length;
@@ -187,13 +195,13 @@ function nextTurns(sweep: MeasuredSweep): Turn[] {
 
 function contextOf(
   turn: Turn,
-  { series, plan, sweep, runCharts }: SweepOptions & Pick<TurnContext, 'series' | 'sweep'>,
+  { series, plan, sweep, runCharts, shared }: SweepOptions & Pick<TurnContext, 'series' | 'sweep' | 'shared'>,
 ): TurnContext {
   // The runs are nested too deeply for `bench runs` and `bench history` to find them. That is intended,
   // because the runs have different loads.
   const store = storeFolder(sweep.stores, turn.storeIndex);
   const folder = join(series.folder, 'runs', `point-${turn.point + 1}`, store);
-  return { series, plan, sweep, turn, folder, charts: runCharts };
+  return { series, plan, sweep, turn, folder, charts: runCharts, shared };
 }
 
 function withTurn(sweep: MeasuredSweep, { storeIndex, ...turn }: Turn, { row, results }: MeasuredTurn) {

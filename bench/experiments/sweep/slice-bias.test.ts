@@ -57,11 +57,10 @@ test('healthy stores stay in slices', () => {
 });
 
 test('deferred work, unseen processes and a dependence on the slice length end the slices', () => {
-  const biasOf = (b: Store, mayBeUnseen = false) => sliceBias(slicedSweep({ a: {}, b }), 0, { mayBeUnseen });
+  const biasOf = (b: Store) => sliceBias(slicedSweep({ a: {}, b }), 0);
   expect(biasOf({ speed: 1.5, outsideShare: 0.5 })).toContain('b works between its slices');
   expect(biasOf({ outsideShare: 0.06 })).toContain('b does more work between its slices than a');
   expect(biasOf({ outsideShare: undefined })).toContain('cannot see whether b works');
-  expect(biasOf({ outsideShare: undefined }, true)).toBeUndefined();
   expect(biasOf({ speed: 1.5, long: 0.9 })).toContain('depends on the slice length');
 });
 

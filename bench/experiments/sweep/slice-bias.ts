@@ -20,7 +20,7 @@ const disagreementMax = 0.05;
 type Sliced = Pick<MeasuredSweep, 'runs' | 'stores' | 'mainMetric'>;
 
 /** Says why the slices at a point cannot be trusted, as in "rkv uses whole runs, because ...". */
-export function sliceBias(sweep: Sliced, point: number, { mayBeUnseen = false } = {}): string | undefined {
+export function sliceBias(sweep: Sliced, point: number): string | undefined {
   const cells = sweep.stores.map(({ label }) =>
     sweep.runs.filter((run) => run.point === point && run.store === label),
   );
@@ -28,8 +28,7 @@ export function sliceBias(sweep: Sliced, point: number, { mayBeUnseen = false } 
   const failed = runs.find(({ verdict }) => verdict === 'FAILED');
   if (failed !== undefined) return `a run of ${failed.store} failed`;
   const unseen = runs.find(({ slices }) => slices?.outsideShare === undefined);
-  if (unseen !== undefined && !mayBeUnseen)
-    return `rkv cannot see whether ${unseen.store} works between its slices`;
+  if (unseen !== undefined) return `rkv cannot see whether ${unseen.store} works between its slices`;
   const busy = cells.find((own) => mean(own.map(outsideOf)) > evidentShare);
   // This would also inflate the numbers of stores that all defer alike.
   if (busy !== undefined)

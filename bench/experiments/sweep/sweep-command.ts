@@ -59,8 +59,7 @@ const sweepOptions = {
   method: {
     ...text,
     choices: ['slices', 'runs'],
-    describe:
-      'Measure the stores of a point in paired slices, or in whole runs (default: slices where they apply)',
+    describe: 'Measure the stores of a point in paired slices, or in whole runs (default runs)',
   },
   'dry-run': { ...off, describe: 'Check every point and print the plan, without running anything' },
   resume: { ...text, describe: 'Continue the sweep in this folder; give the same flags as before' },
@@ -99,9 +98,7 @@ function options(yargs: Argv): Argv {
 
 async function sweep(given: SweepArguments): Promise<number> {
   checkArguments(given);
-  const { config, vary = [], repeats, slo, resume, strict, runCharts } = given;
-  // The live page shows one run at a time.
-  const method = given.method ?? (given.ui === undefined ? undefined : 'runs');
+  const { config, vary = [], repeats, slo, method, resume, strict, runCharts } = given;
   const plan = await planSweep({ config, flags: given, vary, repeats, slo, method });
   const command = commandLine(process.argv.slice(2), plan.parameters);
   const start = resume === undefined ? newSweep(plan, command) : await resumedSweep(plan, resume, command);
@@ -122,7 +119,7 @@ async function sweep(given: SweepArguments): Promise<number> {
 function checkArguments(given: SweepArguments): void {
   const reader = new ArgumentReader();
   if (given.ui !== undefined && given.method === 'slices')
-    reader.reject('--ui', 'shows one run at a time; use --method runs');
+    reader.reject('--ui', 'shows one run at a time; remove --method slices');
   if (given.trace !== undefined && given.slo !== undefined)
     reader.reject('--slo', 'cannot change the rate of a trace; use --threshold with --vary speed=1,2,4');
   if (given.trace === undefined && (given.format ?? given.speed) !== undefined)
