@@ -46,6 +46,11 @@ export function scaleOptimizationThreshold(factor: number): void {
   setFlagsFromString(`${optimizationThreshold.flag}=${optimizationThreshold.standard * factor}`);
 }
 
+/** Turns the optimizing compiler off or on. Code that is already optimized stays so. */
+export function allowOptimization(isAllowed: boolean): void {
+  setFlagsFromString(isAllowed ? '--turbofan' : '--no-turbofan');
+}
+
 /**
  * Reduces inlining for simulations. Call it before the first run, because code that is already compiled is
  * not affected. A cluster simulated in one process spreads its time over many functions, so less inlining

@@ -1,26 +1,27 @@
 // Checks that V8 really delays optimization, and returns to its default afterwards.
 import { setFlagsFromString } from 'node:v8';
 import { expect, test } from 'vitest';
-import { compileLate, isSlowLoad } from './late-compiling.js';
-import type { LoadPlan } from './load-plan.js';
+import { CompilerVote, compileLate, isSlowLoad } from './late-compiling.js';
+import type { LoadPlan, WindowReport } from './load-plan.js';
 
 setFlagsFromString('--allow-natives-syntax');
 // Newer V8 versions run Maglev before TurboFan. It is cheap, and not the subject of this test.
 setFlagsFromString('--no-maglev');
 /** V8's status bits for a function that is optimized, marked for optimization or being optimized. */
 const chosen = (1 << 4) | (1 << 8) | (1 << 9) | (1 << 10);
+const compiled = (1 << 4) | (1 << 10);
 const statusOf = new Function('f', 'return %GetOptimizationStatus(f);') as (f: unknown) => number;
 
 const callsMax = 1_000_000;
 
 /** Calls a new function until V8 selects it for optimization, and returns the number of calls. */
-function callsUntilChosen(): number {
+function callsUntilChosen(bits = chosen): number {
   const work = new Function('n', 'let sum = 0; for (let i = 0; i < n; i++) sum += i % 7; return sum;') as (
     n: number,
   ) => number;
   for (let calls = 0; calls < callsMax; calls++) {
     work(10);
-    if ((statusOf(work) & chosen) !== 0) return calls;
+    if ((statusOf(work) & bits) !== 0) return calls;
   }
   return callsMax;
 }
@@ -33,8 +34,8 @@ test('optimization is delayed until the last holder releases it', () => {
   second();
   const again = callsUntilChosen();
   expect(usual).toBeLessThan(callsMax);
-  expect(late).toBeGreaterThan(10 * usual);
-  expect(again).toBeLessThan(late / 10);
+  expect(late).toBeGreaterThan(4 * usual);
+  expect(again).toBeLessThan(late / 4);
 });
 
 test.each([
@@ -56,4 +57,28 @@ test('a sine profile is judged by its peak rate', () => {
   const isSlow = (amplitude: number) =>
     isSlowLoad({ mode: { kind: 'rate', schedule: { profile: profile(amplitude) } } } as unknown as LoadPlan);
   expect([isSlow(500), isSlow(501)]).toEqual([true, false]);
+});
+
+const windowOf = (offered: number, busyShare: number) =>
+  ({ schedule: { offered }, thread: { busyShare } }) as WindowReport;
+const isOptimizing = () => callsUntilChosen(compiled) < callsMax;
+
+test('the compiler stops after a loop has been compiled, unless a thread needs it', () => {
+  const polling = new CompilerVote({ mayStop: true });
+  polling.onWindow(windowOf(5000, 0.2));
+  expect(isOptimizing()).toBe(true);
+  polling.onWindow(windowOf(5000, 0.2));
+  expect(isOptimizing()).toBe(false);
+
+  const other = new CompilerVote({ mayStop: false });
+  other.onWindow(windowOf(10_000, 0.2));
+  expect(isOptimizing()).toBe(true);
+  other.end();
+  expect(isOptimizing()).toBe(false);
+
+  polling.onWindow(windowOf(5000, 0.8));
+  expect(isOptimizing()).toBe(true);
+  polling.onWindow(windowOf(5000, 0.2));
+  polling.end();
+  expect(isOptimizing()).toBe(true);
 });

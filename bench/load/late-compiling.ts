@@ -1,9 +1,9 @@
-// Delays V8's optimizing compiler during a low-rate load. The compiler runs on background threads for milliseconds at
-// a time, so a load thread that wakes up meanwhile may have to wait for a core. At low rates, optimized code saves less
-// CPU time than compiling it costs.
-import { scaleOptimizationThreshold } from '../../platform/v8-flags.js';
+// Keeps V8's optimizing compiler out of an open loop's way. It runs on background threads for up to 40 ms at a time,
+// and meanwhile a load thread or a local store may have to wait for a core. At low rates it is delayed, because
+// optimized code saves less CPU time than compiling it costs. Without a spare core, it stops once the loop is compiled.
+import { allowOptimization, scaleOptimizationThreshold } from '../../platform/v8-flags.js';
 import { endRate, startRate } from '../workload/schedule/index.js';
-import type { LoadPlan } from './load-plan.js';
+import type { LoadPlan, WindowReport } from './load-plan.js';
 
 /** Up to this many operations per second, the load threads are mostly asleep. */
 const slowRateMax = 2000;
@@ -36,4 +36,43 @@ export function compileLate(): () => void {
   return () => {
     if (--holders === 0) scaleOptimizationThreshold(1);
   };
+}
+
+/** After this many operations, V8 has optimized the code that runs for each of them. */
+const compiledAfterOperations = 8000;
+/** A thread that is busier than this needs the compiler more than the store needs the core. */
+const busyShareMax = 0.5;
+
+/** One load thread's say in whether the compiler runs. It stops only while no thread of the process needs it. */
+export class CompilerVote {
+  static readonly #votes = new Set<CompilerVote>();
+  static #isAllowed = true;
+  readonly #mayStop: boolean;
+  #operations = 0;
+  #isNeeded = true;
+
+  constructor({ mayStop }: { mayStop: boolean }) {
+    this.#mayStop = mayStop;
+    CompilerVote.#votes.add(this);
+    CompilerVote.#apply();
+  }
+
+  onWindow({ schedule, thread }: Pick<WindowReport, 'schedule' | 'thread'>): void {
+    this.#operations += schedule?.offered ?? 0;
+    this.#isNeeded =
+      !this.#mayStop || this.#operations < compiledAfterOperations || thread.busyShare > busyShareMax;
+    CompilerVote.#apply();
+  }
+
+  end(): void {
+    CompilerVote.#votes.delete(this);
+    CompilerVote.#apply();
+  }
+
+  static #apply(): void {
+    const votes = [...CompilerVote.#votes];
+    const isAllowed = votes.length === 0 || votes.some((vote) => vote.#isNeeded);
+    if (isAllowed !== CompilerVote.#isAllowed) allowOptimization(isAllowed);
+    CompilerVote.#isAllowed = isAllowed;
+  }
 }

@@ -8,8 +8,8 @@ import type { AgentReport } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { isConsumer } from '../config/delivery.js';
 import type { RecordedChunk } from '../workload/trace/index.js';
-import { needsTimerThread } from './choose-pacing.js';
-import { compileLate, isSlowLoad } from './late-compiling.js';
+import { leavesNoCore, needsTimerThread } from './choose-pacing.js';
+import { CompilerVote, compileLate, isSlowLoad } from './late-compiling.js';
 import { monotonicUs } from './load-loop.js';
 import {
   type AuditPlan,
@@ -207,6 +207,11 @@ export function hostOf(open: (plan: LoadPlan, line: TimerLine | undefined) => Lo
           // Wait until the thread is ready, because preparing a load needs the optimizing compiler.
           if (kind === 'ready') thread.once('exit', compileLate());
         });
+      const vote = new CompilerVote({ mayStop: leavesNoCore(plan) });
+      thread.on('message', (message) => {
+        if (message.kind === 'window') vote.onWindow(message);
+      });
+      thread.once('exit', () => vote.end());
       return thread;
     },
     watch: (options) => new ResourceProbe(options),

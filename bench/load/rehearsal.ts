@@ -58,7 +58,7 @@ async function runRound(parts: RehearsalParts, round: Round): Promise<void> {
 
 /**
  * Returns a short plan with the same operations, which touches no files and calls no user
- * functions.
+ * functions. It passes through the same phases, because V8 discards optimized code that takes a new branch.
  */
 function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
   return {
@@ -71,7 +71,7 @@ function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
     mode: {
       kind: 'rate',
       schedule: {
-        profile: { lead: [], spans: [{ kind: 'hold', seconds: 1, rate }], repeats: true },
+        profile: { lead: [], spans: [{ kind: 'hold', seconds: 0.01, rate }], repeats: true },
         arrival: plan.mode.kind === 'rate' ? plan.mode.schedule.arrival : 'poisson',
         per: plan.mode.kind === 'rate' ? plan.mode.schedule.per : 'run',
         atLimit: 'queue',
@@ -79,13 +79,13 @@ function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
       },
     },
     operations: plan.operations.map(({ name, weight }) => ({ name, weight })),
-    keyGenerator: ['uniform_int', 1000],
+    keyGenerator: ['uniform_int', 100_000],
     valueGenerator: ['fixed_bin', 100],
     valueGeneratorSourceSize: 1024,
     sequentialIntStateDir: undefined,
     durationMs,
-    warmUpMs: 0,
-    coolDownMs: 0,
+    warmUpMs: Math.min(plan.warmUpMs, 10),
+    coolDownMs: Math.min(plan.coolDownMs, 10),
     operationsMax: Number.POSITIVE_INFINITY,
     reportIntervalMs: 10,
     raw: false,
