@@ -43,3 +43,8 @@ export class SlicedWork {
     this.#steps = undefined;
   }
 }
+
+/** Does the work without any pause. */
+export function runAtOnce(steps: Steps): void {
+  while (steps.next().done === false);
+}

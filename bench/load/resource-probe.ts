@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { cpus, release, totalmem, type } from 'node:os';
 import { monitorEventLoopDelay, PerformanceObserver, performance } from 'node:perf_hooks';
+import { type CpuTimes, readCpuTimes } from '../../platform/cpu-times.js';
 import { SlicedWork, type Steps } from '../../platform/sliced-work.js';
 import type { Results } from '../../results/schema.js';
 import type { Measurement } from '../../results/tables.js';
@@ -40,7 +41,7 @@ export class ResourceProbe {
   readonly #work = new SlicedWork();
   #startedMs = 0;
   #cpuAtStart = process.cpuUsage();
-  #machineAtStart = machineTimes();
+  #machineAtStart = readCpuTimes();
   #last = { ms: 0, cpuUs: 0, machine: this.#machineAtStart };
   #rssMax = process.memoryUsage.rss();
   #rssEarly = this.#rssMax;
@@ -58,7 +59,7 @@ export class ResourceProbe {
   start(startedMs: number): void {
     this.#startedMs = startedMs;
     this.#cpuAtStart = process.cpuUsage();
-    this.#machineAtStart = machineTimes();
+    this.#machineAtStart = readCpuTimes();
     this.#last = { ms: performance.now(), cpuUs: 0, machine: this.#machineAtStart };
     this.#rssEarly = process.memoryUsage.rss();
     this.#rssMax = this.#rssEarly;
@@ -80,7 +81,7 @@ export class ResourceProbe {
     return {
       cpuUs,
       cpuCores: cpuUs / 1000 / elapsedMs,
-      machineCpuShare: shareBetween(this.#machineAtStart, machineTimes()),
+      machineCpuShare: shareBetween(this.#machineAtStart, readCpuTimes()),
       rssBytesMax: Math.max(this.#rssMax, rssBytesEnd),
       rssBytesEarly: this.#rssEarly,
       rssBytesEnd,
@@ -96,7 +97,7 @@ export class ResourceProbe {
   }
 
   *#sample(): Steps {
-    const now = { ms: performance.now(), cpuUs: this.#cpuUs(), machine: machineTimes() };
+    const now = { ms: performance.now(), cpuUs: this.#cpuUs(), machine: readCpuTimes() };
     const cores = (now.cpuUs - this.#last.cpuUs) / 1000 / Math.max(1, now.ms - this.#last.ms);
     const share = shareBetween(this.#last.machine, now.machine);
     this.#last = now;
@@ -118,23 +119,7 @@ export class ResourceProbe {
   }
 }
 
-interface MachineTimes {
-  busyMs: number;
-  totalMs: number;
-}
-
-function machineTimes(): MachineTimes {
-  let busyMs = 0;
-  let totalMs = 0;
-  for (const { times } of cpus()) {
-    const all = times.user + times.nice + times.sys + times.irq + times.idle;
-    totalMs += all;
-    busyMs += all - times.idle;
-  }
-  return { busyMs, totalMs };
-}
-
-function shareBetween(from: MachineTimes, to: MachineTimes): number | null {
+function shareBetween(from: CpuTimes, to: CpuTimes): number | null {
   const totalMs = to.totalMs - from.totalMs;
   return totalMs > 0 ? Math.min(1, Math.max(0, to.busyMs - from.busyMs) / totalMs) : null;
 }

@@ -1,5 +1,6 @@
 // Merges the windows of all load threads into the rows of the result files, including warm-up and cool-down.
 // Threads share the same window boundaries, so nothing is interpolated.
+import type { Steps } from '../../platform/sliced-work.js';
 import type { OperationWindow, PhaseReport, WindowReport } from '../load/load-plan.js';
 import { LatencyHistogram } from '../statistics/index.js';
 
@@ -48,7 +49,7 @@ export class CollectedWindow {
   }
 
   /** Replaces the contents with the next window, merged from all threads' reports. */
-  take(fromMs: number, toMs: number, parts: readonly WindowReport[]): void {
+  *take(fromMs: number, toMs: number, parts: readonly WindowReport[]): Steps {
     this.fromMs = fromMs;
     this.toMs = toMs;
     for (const operation of this.operations) reset(operation);
@@ -58,7 +59,7 @@ export class CollectedWindow {
       schedule.lags.reset();
     }
     for (const part of parts) {
-      for (const side of [part.measured, part.outside]) if (side !== null) this.#addSide(side);
+      for (const side of [part.measured, part.outside]) if (side !== null) yield* this.#addSide(side);
       if (schedule === undefined || part.schedule === null) continue;
       schedule.offered += part.schedule.offered;
       schedule.dropped += part.schedule.dropped;
@@ -67,11 +68,13 @@ export class CollectedWindow {
     }
   }
 
-  #addSide({ operations, lags }: PhaseReport): void {
-    operations.forEach((window, index) => {
+  *#addSide({ operations, lags }: PhaseReport): Steps {
+    for (const [index, window] of operations.entries()) {
       add(this.operations[index]!, window);
-    });
+      yield;
+    }
     if (lags !== null) this.schedule?.lags.mergeEncoded(lags);
+    yield;
   }
 }
 

@@ -1,5 +1,6 @@
 // The totals of one client group: overall, and with and without each group that runs for a part of its time. It also
 // translates the reports of the group's threads, which number only their own operations, to the run's list.
+import { runAtOnce } from '../../platform/sliced-work.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { asideNames, type ClientGroup, hasServiceTimes, periodOf } from '../config/client-groups.js';
 import { withoutSuccesses, withShiftedOperations } from '../faults/slice-timeline.js';
@@ -68,7 +69,7 @@ export class GroupTally extends LoadTally {
     this.stretches = stretchesOf({ fromMs: own.fromMs, toMs: steadyToMs(plan) }, all);
     const window = new CollectedWindow(operations.length, plan.mode.kind === 'rate');
     this.#merger = new WindowMerger(plan.threads, ({ fromMs, toMs, parts }) => {
-      window.take(fromMs, toMs, parts);
+      runAtOnce(window.take(fromMs, toMs, parts));
       this.countWindow(window, parts);
     });
   }

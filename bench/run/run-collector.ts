@@ -36,6 +36,7 @@ export class RunCollector extends LoadTally {
   readonly #sinks: LiveSinks | undefined;
   readonly #watcher: RunWatch | undefined;
   readonly #spread = new LatencySpread();
+  readonly #arrival = new SlicedWork();
   readonly #work = new SlicedWork();
   #live: LiveFigures;
   readonly #history: LiveWindow[] = [];
@@ -64,10 +65,15 @@ export class RunCollector extends LoadTally {
     this.#startedMs = startedMs;
   }
 
-  add(thread: number, given: WindowReport): void {
+  add(thread: number, report: WindowReport): void {
+    this.#arrival.begin(this.#add(thread, report));
+  }
+
+  *#add(thread: number, given: WindowReport): Steps {
     const report = this.#groupOf(thread)?.add(thread, given) ?? given;
     this.count(thread, report);
     if (report.slices !== null) this.timeline.add(report.slices);
+    yield;
     this.#files.thread(thread, report.toMs, report.thread);
     this.#merger.add(thread, report);
   }
@@ -83,6 +89,7 @@ export class RunCollector extends LoadTally {
 
   /** Completes the remaining windows, including those of a thread that died. */
   flush(): void {
+    this.#arrival.finish();
     for (const group of this.groups) group.flush();
     this.#merger.flush();
     this.#work.finish();
@@ -91,11 +98,14 @@ export class RunCollector extends LoadTally {
   liveState(): LiveState {
     const { reportIntervalMs, warmUpMs, durationMs } = this.plan;
     const elapsedMs = Math.max(0, performance.now() - this.#startedMs);
+    const spread = this.#spread;
     const isOver = elapsedMs >= warmUpMs + durationMs;
     return {
       phase:
         elapsedMs < warmUpMs ? 'warm-up' : isOver && this.plan.coolDownMs > 0 ? 'cool-down' : 'measuring',
-      latencies: this.#spread.counts(),
+      get latencies() {
+        return spread.counts();
+      },
       durationMs: plannedMs(this.plan),
       elapsedMs,
       nextWindowMs: (Math.floor(this.endMs / reportIntervalMs) + 1) * reportIntervalMs,
@@ -107,8 +117,7 @@ export class RunCollector extends LoadTally {
 
   *#complete({ fromMs, toMs, parts }: MergedWindow): Steps {
     const window = this.#window;
-    window.take(fromMs, toMs, parts);
-    yield;
+    yield* window.take(fromMs, toMs, parts);
     this.countWindow(window, parts);
     yield;
     this.#live = liveOf(this.plan, window);

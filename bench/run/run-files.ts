@@ -172,6 +172,7 @@ export class RunFiles {
     yield;
     this.#tables.append({ elapsedSeconds, windowSeconds, total, successful, failed }, rows, service);
     yield* this.#logWindow(window);
+    yield;
     if (window.schedule !== undefined) this.#scheduleRow(window.schedule, elapsedSeconds, windowSeconds);
     const errorsNow = errors.reduce((sum, { count }) => sum + count, 0);
     if (errorsNow > this.#errorsWritten)

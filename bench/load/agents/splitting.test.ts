@@ -1,7 +1,9 @@
 // Several machines together must generate and count the same load as one machine.
+
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { runAtOnce } from '../../../platform/sliced-work.js';
 import { resolveBenchPlan } from '../../config/bench-plan.js';
 import { CollectedWindow } from '../../run/collected-window.js';
 import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
@@ -49,10 +51,12 @@ test('merged agent windows give the same percentiles and counts as all samples t
   fc.assert(
     fc.property(fc.array(fc.tuple(samples, fc.nat(3)), { minLength: 1, maxLength: 6 }), (agents) => {
       const window = new CollectedWindow(1, true);
-      window.take(
-        0,
-        1000,
-        agents.map(([latencies, failures]) => windowOf(latencies, failures)),
+      runAtOnce(
+        window.take(
+          0,
+          1000,
+          agents.map(([latencies, failures]) => windowOf(latencies, failures)),
+        ),
       );
       const union = new LatencyHistogram();
       const lags = new LatencyHistogram();

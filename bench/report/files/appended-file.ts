@@ -108,10 +108,8 @@ export class CsvFile {
 
   append(rows: readonly (readonly (string | number)[])[]): void {
     if (rows.length === 0) return;
-    // Fixed-point numbers are passed as strings and must not be quoted.
-    this.file.append(
-      stringify(rows as (string | number)[][], { delimiter: ', ', record_delimiter: '\n', quote: false }),
-    );
+    // The cells are numbers and column names, so nothing needs quoting.
+    this.file.append(rows.map((cells) => `${cells.join(', ')}\n`).join(''));
   }
 
   close(): void {

@@ -178,22 +178,19 @@ export class HistogramLog {
  */
 export class MeasurementsFile {
   readonly file: AppendedFile;
+  /** The quoted names of each series. Quoting them in every window would take CPU time from a local store. */
+  readonly #names = new Map<string, string>();
 
   constructor(folder: string) {
     this.file = new AppendedFile(join(folder, 'measurements.csv'));
-    this.#write([[...measurementColumns]]);
+    this.file.append(quotedRows([[...measurementColumns]]));
   }
 
   append(measurements: readonly Measurement[]): void {
-    this.#write(
-      measurements.map(({ elapsedSeconds, source, metric, unit, value }) => [
-        elapsedSeconds.toFixed(3),
-        textCell(source),
-        textCell(metric),
-        unit,
-        measuredText(value),
-      ]),
+    const rows = measurements.map(
+      (one) => `${one.elapsedSeconds.toFixed(3)},${this.#namesOf(one)},${measuredText(one.value)}\n`,
     );
+    if (rows.length > 0) this.file.append(rows.join(''));
   }
 
   close(): void {
@@ -201,10 +198,17 @@ export class MeasurementsFile {
   }
 
   /** Server metric names can contain commas and quotes, so this file uses RFC 4180 quoting. */
-  #write(rows: Parameters<typeof quotedRows>[0]): void {
-    if (rows.length > 0) this.file.append(quotedRows(rows));
+  #namesOf({ source, metric, unit }: Measurement): string {
+    const key = `${source}\0${metric}\0${unit}`;
+    const cells =
+      this.#names.get(key) ?? quotedRows([[textCell(source), textCell(metric), unit]]).slice(0, -1);
+    if (this.#names.size < namesMax) this.#names.set(key, cells);
+    return cells;
   }
 }
+
+/** A server may invent new metric names all the time. */
+const namesMax = 10_000;
 
 /**
  * Keeps six decimals, or six significant digits for values below 1. Rounding every value to six significant

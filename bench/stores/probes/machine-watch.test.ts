@@ -1,12 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { until } from '../../testing/run-rkv.js';
-import {
-  capacities,
-  type MachineReading,
-  MachineWatch,
-  machineLoad,
-  parseCpuTimes,
-} from './machine-watch.js';
+import { capacities, type MachineReading, MachineWatch, machineLoad } from './machine-watch.js';
 
 /** Returns a reading of a two-core machine at the given second. */
 function reading(second: number, changes: Partial<MachineReading> = {}): MachineReading {
@@ -14,13 +8,6 @@ function reading(second: number, changes: Partial<MachineReading> = {}): Machine
   const entries = Object.entries(sums).map(([name, perSecond]) => [name, perSecond * second]);
   return { atMs: second * 1000, throttledMs: null, workMs: 0.1, ...Object.fromEntries(entries), ...changes };
 }
-
-test('reads what Linux counts, and nothing from other texts', () => {
-  const stat = 'cpu  100 10 40 200 5 3 7 12 0 0\ncpu0 1 2 3 4 5 6 7 8 0 0\n';
-  expect(parseCpuTimes(stat)).toEqual({ programsMs: 1500, busyMs: 1600, stolenMs: 120, totalMs: 3770 });
-  expect(parseCpuTimes('')).toBeUndefined();
-  expect(parseCpuTimes(undefined)).toBeUndefined();
-});
 
 describe('a machine', () => {
   const readings = Array.from({ length: 12 }, (_, second) => reading(second));

@@ -1,24 +1,16 @@
 // Samples the machine during a run, so that the verdict can tell a change in the store from a change in the
 // machine. It records CPU usage by the benchmark and by other programs, steal time, CPU pressure, and the
 // speed of a fixed calculation. A sample takes well under a millisecond, and there is about one per second.
-import { readFileSync } from 'node:fs';
-import { cpus } from 'node:os';
+import { type CpuTimes, readCpuTimes, readKernelFile } from '../../../platform/cpu-times.js';
 import { SlicedWork, type Steps } from '../../../platform/sliced-work.js';
 import type { MachineLoad } from '../../../results/schema.js';
 import type { Measurement } from '../../../results/tables.js';
 
 /** Cumulative counters in milliseconds. A field is null if the system does not report it. */
-export interface MachineReading {
+export interface MachineReading extends CpuTimes {
   atMs: number;
-  /** The total across all cores. */
-  totalMs: number;
-  busyMs: number;
-  /** The part of `busyMs` used by programs, excluding interrupt handling. */
-  programsMs: number;
   /** The part of `programsMs` used by the load generator and the servers that it started. */
   ownMs: number | null;
-  /** Steal time: CPU time that the hypervisor gave to other guests. */
-  stolenMs: number | null;
   /** Time during which some process was waiting for a CPU. */
   waitedMs: number | null;
   /** Time during which the container was throttled by its CPU limit. */
@@ -53,7 +45,7 @@ export class MachineWatch {
   constructor(options: MachineWatchOptions) {
     this.#options = options;
     // Warm up the calculation so that V8 compiles it.
-    for (let round = 0; round < 20; round++) timeWork();
+    for (let round = 0; round < 20 * workRounds; round++) timeWork();
   }
 
   /**
@@ -87,8 +79,12 @@ export class MachineWatch {
 
   *#read(): Steps {
     const sums = readSums(performance.now() - this.#startedMs, this.#options.serversCpuMs());
-    yield;
-    const reading = { workMs: timeWork(), ...sums };
+    // The fastest round counts, because interruptions only make a round slower.
+    const reading = { workMs: Number.POSITIVE_INFINITY, ...sums };
+    for (let round = 0; round < workRounds; round++) {
+      yield;
+      reading.workMs = Math.min(reading.workMs, timeWork());
+    }
     yield;
     const last = this.#readings.at(-1);
     if (last !== undefined) this.#options.onSample(measurementsOf(last, reading));
@@ -178,83 +174,19 @@ function readSums(atMs: number, serversCpuMs: number | null): Omit<MachineReadin
   };
 }
 
-type CpuTimes = Pick<MachineReading, 'totalMs' | 'busyMs' | 'programsMs' | 'stolenMs'>;
-
-export function readCpuTimes(): CpuTimes {
-  return parseCpuTimes(readText('/proc/stat')) ?? portableTimes();
-}
-
-/** /proc reports CPU time in hundredths of a second, regardless of the kernel's tick rate. */
-const tickMs = 10;
-
-/** Parses /proc/stat. Returns undefined for any other text. */
-export function parseCpuTimes(text: string | undefined): CpuTimes | undefined {
-  const ticks = /^cpu +([\d ]+)/m
-    .exec(text ?? '')?.[1]
-    ?.split(' ')
-    .map(Number);
-  if (ticks === undefined || ticks.length < 7) return undefined;
-  const [
-    user = 0,
-    nice = 0,
-    system = 0,
-    idle = 0,
-    waiting = 0,
-    interrupts = 0,
-    softInterrupts = 0,
-    stolen = 0,
-  ] = ticks;
-  const programs = user + nice + system;
-  const busy = programs + interrupts + softInterrupts;
-  return {
-    programsMs: programs * tickMs,
-    busyMs: busy * tickMs,
-    stolenMs: stolen * tickMs,
-    totalMs: (busy + idle + waiting + stolen) * tickMs,
-  };
-}
-
-function portableTimes(): CpuTimes {
-  const sums = { programsMs: 0, busyMs: 0, totalMs: 0, stolenMs: null };
-  for (const { times } of cpus()) {
-    const programsMs = times.user + times.nice + times.sys;
-    sums.programsMs += programsMs;
-    sums.busyMs += programsMs + times.irq;
-    sums.totalMs += programsMs + times.irq + times.idle;
-  }
-  return sums;
-}
-
 function microseconds(pattern: RegExp, path: string): number | null {
-  const found = pattern.exec(readText(path) ?? '')?.[1];
+  const found = pattern.exec(readKernelFile(path) ?? '')?.[1];
   return found === undefined ? null : Number(found) / 1000;
-}
-
-function readText(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return undefined;
-  }
 }
 
 const workRounds = 5;
 const workSteps = 50_000;
 
-/**
- * Times the calculation and returns the fastest of a few rounds, because interruptions only make a round
- * slower.
- */
 function timeWork(): number {
-  let fastestMs = Number.POSITIVE_INFINITY;
-  let state = 0x9e37_79b9 | 0;
-  for (let round = 0; round < workRounds; round++) {
-    const fromMs = performance.now();
-    state = work(state);
-    // The state is never zero. Testing it stops the compiler from removing the work.
-    if (state !== 0) fastestMs = Math.min(fastestMs, performance.now() - fromMs);
-  }
-  return Math.max(fastestMs, 0.001);
+  const fromMs = performance.now();
+  // The result is never zero. Testing it stops the compiler from removing the work.
+  const isDone = work(0x9e37_79b9 | 0) !== 0;
+  return Math.max(isDone ? performance.now() - fromMs : 0, 0.001);
 }
 
 /**

@@ -1,11 +1,12 @@
 // `npm run perf` measures each figure several times and prints its median, range and bound. It exits with 1
-// if a bound is exceeded, and with 2 if a figure could not be measured.
+// if a bound is exceeded, and with 2 if a figure could not be measured. It needs `node --no-memory-reducer`, or
+// this process's own garbage collections would stall the programs that it measures.
 import { cpus } from 'node:os';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
+import { readCpuTimes } from '../../../platform/cpu-times.js';
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { percent } from '../../../results/format.js';
-import { readCpuTimes } from '../../stores/probes/machine-watch.js';
 import { CannotMeasureError, type Figure, isWithinBound, type Measurement, median } from './figure.js';
 import { figures } from './figures.js';
 

@@ -1,0 +1,72 @@
+// Reads how the machine's cores have spent their time since it started.
+import { readFileSync } from 'node:fs';
+import { cpus } from 'node:os';
+
+export interface CpuTimes {
+  /** The total across all cores. */
+  totalMs: number;
+  busyMs: number;
+  /** The part of `busyMs` used by programs, excluding interrupt handling. */
+  programsMs: number;
+  /** Steal time: CPU time that the hypervisor gave to other guests. */
+  stolenMs: number | null;
+}
+
+export function readCpuTimes(): CpuTimes {
+  return parseCpuTimes(readKernelFile('/proc/stat')) ?? portableTimes();
+}
+
+/** /proc reports CPU time in hundredths of a second, regardless of the kernel's tick rate. */
+const tickMs = 10;
+
+/** Parses /proc/stat. Returns undefined for any other text. */
+export function parseCpuTimes(text: string | undefined): CpuTimes | undefined {
+  const ticks = /^cpu +([\d ]+)/m
+    .exec(text ?? '')?.[1]
+    ?.split(' ')
+    .map(Number);
+  if (ticks === undefined || ticks.length < 7) return undefined;
+  const [
+    user = 0,
+    nice = 0,
+    system = 0,
+    idle = 0,
+    waiting = 0,
+    interrupts = 0,
+    softInterrupts = 0,
+    stolen = 0,
+  ] = ticks;
+  const programs = user + nice + system;
+  const busy = programs + interrupts + softInterrupts;
+  return {
+    programsMs: programs * tickMs,
+    busyMs: busy * tickMs,
+    stolenMs: stolen * tickMs,
+    totalMs: (busy + idle + waiting + stolen) * tickMs,
+  };
+}
+
+function portableTimes(): CpuTimes {
+  const sums = { programsMs: 0, busyMs: 0, totalMs: 0, stolenMs: null };
+  for (const { times } of cpus()) {
+    const programsMs = times.user + times.nice + times.sys;
+    sums.programsMs += programsMs;
+    sums.busyMs += programsMs + times.irq;
+    sums.totalMs += programsMs + times.irq + times.idle;
+  }
+  return sums;
+}
+
+/** Files that this system lacks. A failed read takes much longer than a successful one, so it is not repeated. */
+const missing = new Set<string>();
+
+/** Reads a file in /proc or /sys that either always exists or never does. */
+export function readKernelFile(path: string): string | undefined {
+  if (missing.has(path)) return undefined;
+  try {
+    return readFileSync(path, 'latin1');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') missing.add(path);
+    return undefined;
+  }
+}
