@@ -20,6 +20,8 @@ let freeMs = 0;
  */
 let isBehind = false;
 let services = 0;
+/** The server polls for this long after a request, because the time to wake a core is no part of the model. */
+const pollsForMs = 100;
 
 createServer({ noDelay: true }, (socket) => {
   let text = '';
@@ -43,12 +45,13 @@ function serve(socket: Socket): void {
   socket.write('+OK\r\n');
   isBehind = true;
   const service = ++services;
+  const poll = (): void => {
+    if (service !== services) return;
+    isBehind = false;
+    if (performance.now() < freeMs + pollsForMs) setImmediate(poll);
+  };
   // The second setImmediate callback runs after the sockets have been polled.
-  setImmediate(() =>
-    setImmediate(() => {
-      if (service === services) isBehind = false;
-    }),
-  );
+  setImmediate(() => setImmediate(poll));
 }
 
 /** Returns the offset after the first command (an array of bulk strings), or 0 if it is incomplete. */
