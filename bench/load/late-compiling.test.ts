@@ -13,12 +13,13 @@ const compiled = (1 << 4) | (1 << 10);
 const statusOf = new Function('f', 'return %GetOptimizationStatus(f);') as (f: unknown) => number;
 
 const callsMax = 1_000_000;
+let functions = 0;
 
 /** Calls a new function until V8 selects it for optimization, and returns the number of calls. */
 function callsUntilChosen(bits = chosen): number {
-  const work = new Function('n', 'let sum = 0; for (let i = 0; i < n; i++) sum += i % 7; return sum;') as (
-    n: number,
-  ) => number;
+  // V8 reuses the compiled code of an equal source.
+  const source = `let sum = ${functions++}; for (let i = 0; i < n; i++) sum += i % 7; return sum;`;
+  const work = new Function('n', source) as (n: number) => number;
   for (let calls = 0; calls < callsMax; calls++) {
     work(10);
     if ((statusOf(work) & bits) !== 0) return calls;
