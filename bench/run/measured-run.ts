@@ -147,7 +147,7 @@ export class MeasuredRun {
     // This runs Git, which is slow in a large checkout, so it starts now and overlaps with the threads'
     // startup.
     const versions = versionFacts();
-    const intervalMs = plan.reportIntervalMs;
+    const intervalMs = probeIntervalMs(plan, host);
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
     // Create the `MachineWatch` before the load threads are ready, so that V8 optimizes its timed calculation
     // first. A low-rate load delays the optimizing compiler (see late-compiling.ts).
@@ -304,6 +304,11 @@ export class MeasuredRun {
     await this.#verification?.removeKeys();
     await files?.close();
   }
+}
+
+/** A sample disturbs the slice in which it is taken, so a run in slices takes only a few. */
+export function probeIntervalMs(plan: BenchPlan, host: LoadHost | undefined): number {
+  return host?.sharedBy === undefined ? plan.reportIntervalMs : plan.durationMs;
 }
 
 async function followRing({ cluster, endpoints }: BenchPlan, live: LiveView | undefined) {

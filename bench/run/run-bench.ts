@@ -15,7 +15,7 @@ import { startStore } from '../stores/start-store.js';
 import type { StartedStore } from '../stores/started-store.js';
 import { checkRun } from './check-run.js';
 import { drawCharts } from './draw-charts.js';
-import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js';
+import { MeasuredRun, probeIntervalMs, type RunOptions, type RunOutcome } from './measured-run.js';
 import { writeResults } from './run-files.js';
 import { RunVerification } from './run-verification.js';
 import type { OverwritePause } from './store-data/overwrite-pause.js';
@@ -74,7 +74,8 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const served = await servedPlan(options, store);
     slices?.onStore(store);
     // The probe follows the wall clock, on which the warm-ups of all loads pass before the measurement.
-    const probed = { ...served, warmUpMs: plan.warmUpMs * (slices?.host.sharedBy ?? 1) };
+    const warmUpMs = plan.warmUpMs * (slices?.host.sharedBy ?? 1);
+    const probed = { ...served, warmUpMs, reportIntervalMs: probeIntervalMs(plan, slices?.host) };
     const storeProbe = new StoreProbe({ plan: probed, driver: found.reference, started: store });
     await storeProbe.measureFresh();
     const unmeasured = { plan: served, driver: found.reference, host, signal, note };

@@ -1,6 +1,6 @@
 // Finds the descendants of a process. They may have left its process group, as PostgreSQL's sessions do.
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 
 /** Returns `pid`, followed by all of its descendants, or undefined if the system does not list processes. */
 export function processTree(pid: number, usesProc = listsChildren()): number[] | undefined {
@@ -42,11 +42,21 @@ export function ofThreads(pid: number, file: string): string[] {
   }
 }
 
+/** `readFileSync` allocates a large buffer for each file in /proc, which soon causes full garbage collections. */
+const chunk = Buffer.alloc(4096);
+
 /** Returns an empty string if the process has exited, or if there is no /proc. */
 export function readProc(path: string): string {
+  let file: number | undefined;
   try {
-    return readFileSync(`/proc/${path}`, 'latin1');
+    file = openSync(`/proc/${path}`, 'r');
+    let text = '';
+    for (let bytes = readSync(file, chunk); bytes > 0; bytes = readSync(file, chunk))
+      text += chunk.toString('latin1', 0, bytes);
+    return text;
   } catch {
     return '';
+  } finally {
+    if (file !== undefined) closeSync(file);
   }
 }

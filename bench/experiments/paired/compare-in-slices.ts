@@ -30,7 +30,7 @@ export interface SliceOutcome {
 export const defaultMaxTime = { ms: 5 * 60_000, pairs: 10 };
 /**
  * One pair in this many has a long slice. Every pair has one while a decision waits for them, and so do the first
- * pairs if the stores' processes are unseen.
+ * pairs after the very first if the stores' processes are unseen.
  */
 const longSliceEvery = { first: 2, later: 4 };
 
@@ -44,7 +44,8 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
     ...request,
     ...request.chooseGate((metric) => isMeasured(pairs, metric)),
   });
-  let next: NextStep = { kind: 'measure', hasLongSlice: true };
+  // JIT compilation makes the first pair the noisiest, so all of its time goes to short slices.
+  let next: NextStep = { kind: 'measure', hasLongSlice: false };
   try {
     while (next.kind === 'measure') {
       const pair = await measurePair({ series, sides, shared, isForced, index: pairs.length, ...next });
@@ -90,7 +91,7 @@ function nextStep(
     return { kind: 'stop' };
   if (pairs.length < pairsMin) {
     const isSeen = pairs[0]!.runs.every(({ outsideShare }) => outsideShare !== undefined);
-    return { kind: 'measure', hasLongSlice: !isSeen || pairs.length % longSliceEvery.first === 0 };
+    return { kind: 'measure', hasLongSlice: !isSeen || (pairs.length + 1) % longSliceEvery.first === 0 };
   }
   const having = (state: PairedEffect['decision']['state']) =>
     effects.filter(({ decision }) => decision.state === state);
@@ -105,7 +106,10 @@ function nextStep(
     return { kind: 'unsuitable', reason: biasText(biased, [labels[0]!, labels[biased.side]!])! };
   if (open.length === 0) return { kind: 'stop' };
   const isAwaited = open.some(({ decision }) => decision.state === 'suspect');
-  return { kind: 'measure', hasLongSlice: isAwaited || pairs.length % longSliceEvery.later === 0 };
+  return {
+    kind: 'measure',
+    hasLongSlice: isAwaited || (pairs.length + 1 - pairsMin) % longSliceEvery.later === 0,
+  };
 }
 
 function isMeasured(pairs: readonly Pair[], metric: Metric): boolean {

@@ -3,13 +3,14 @@
 // writes, preloads, judges itself and cleans up as usual.
 import { freemem } from 'node:os';
 import type { SharedThreads } from '../../load/paired/shared-threads.js';
+import { SlicedLoad, type Turn } from '../../load/paired/sliced-load.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import { formatMetric } from '../../statistics/index.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
 import type { Series, SeriesRun } from '../series/series.js';
 import { sameServerReason } from './slice-obstacle.js';
 import { type SlicedRun, SlicedSide } from './sliced-side.js';
-import { chooseSliceMs, slicedPlan, sliceEnds, sliceMsMin } from './timetable.js';
+import { chooseSliceMs, slicedPlan, sliceEnds, sliceMsMin, watchedGroups } from './timetable.js';
 
 export interface PairOptions {
   readonly series: Pick<Series, 'run' | 'signal'>;
@@ -141,23 +142,40 @@ class RunningPair {
   async #alternate(): Promise<number | string> {
     const sides = this.#sides;
     const { warmUpMs, durationMs, reportIntervalMs } = this.#planned[0]!.plan;
-    for (const untilMs of sliceEnds(0, warmUpMs, sliceMsMin))
-      for (const { load } of this.#shuffled()) await load.runUntil(untilMs);
+    await SlicedLoad.run(this.#rounds(sliceEnds(0, warmUpMs, sliceMsMin)).flat());
     const latencyMs = Math.max(...sides.map((side) => side.latencyMs));
-    const readingMs = Math.max(...sides.map((side) => side.timeReadingMs()));
     // One slow warm-up in a later pair is no reason to give up the pairs so far.
     const mayRefuse = this.#options.index === 0 && this.#options.isForced !== true;
-    const sliceMs =
-      chooseSliceMs(reportIntervalMs, { latencyMs, readingMs }) ?? (mayRefuse ? undefined : reportIntervalMs);
+    const sliceMs = chooseSliceMs(reportIntervalMs, latencyMs) ?? (mayRefuse ? undefined : reportIntervalMs);
     if (sliceMs === undefined)
       return `a latency of ${formatMetric(latencyMs, 'p50')} is too high for slices of this --duration`;
     for (const side of sides) side.mark('from');
-    for (const untilMs of sliceEnds(warmUpMs, this.#longFromMs, sliceMs))
-      for (const side of this.#shuffled()) await side.runShortSlice(untilMs);
+    for (const rounds of watchedGroups(
+      this.#rounds(sliceEnds(warmUpMs, this.#longFromMs, sliceMs)),
+      sliceMs,
+    )) {
+      await SlicedLoad.run(rounds.slice(0, -1).flat());
+      await this.#runWatched(rounds.at(-1)!, sliceMs);
+    }
     for (const side of sides) side.mark('short');
-    for (const { load } of this.#shuffled()) await load.runUntil(warmUpMs + durationMs);
+    await SlicedLoad.run(this.#rounds([warmUpMs + durationMs]).flat());
     for (const side of sides) side.mark('all');
     return sliceMs;
+  }
+
+  /** Measures what each store does during the slices of the others. */
+  async #runWatched(round: readonly Turn[], sliceMs: number): Promise<void> {
+    for (const turn of round) {
+      const watches = this.#sides.filter(({ load }) => load !== turn.load).map((side) => side.watchOutside());
+      await SlicedLoad.run([turn]);
+      for (const stop of watches) stop();
+    }
+    for (const side of this.#sides) side.countWatched(sliceMs);
+  }
+
+  /** In each round, every side has one turn. */
+  #rounds(endsMs: Iterable<number>): Turn[][] {
+    return Array.from(endsMs, (untilMs) => this.#shuffled().map(({ load }) => ({ load, untilMs })));
   }
 
   #shuffled(): SlicedSide[] {

@@ -53,7 +53,8 @@ function runsOf(folder: string, side: string): Results[] {
 }
 
 test.each([
-  ['a closed loop', ['--threads', '2']],
+  ['a closed loop', []],
+  ['a closed loop on two threads', ['--threads', '2']],
   ['an open loop', ['--rate', '500']],
 ])('in %s, the sides take turns, get the same keys, and count every operation', (_, load) =>
   withFolder(async (folder) => {
@@ -66,7 +67,7 @@ test.each([
     expect(code, stderr).toBe(5);
     expect(JSON.parse(stdout)).toMatchObject({
       design: 'pairs',
-      slices: { areFresh: false, longSliceMs: 400 },
+      slices: { areFresh: false, longPairs: 0 },
     });
     expect(seen.overlaps).toBe(0);
     expect(seen.switches).toBeGreaterThan(3);
@@ -106,7 +107,7 @@ test(
       expect(conclusion.headline).toMatch(
         /^FAILED: new has \S+ (less throughput|more CPU time per operation) than old/,
       );
-      expect(slices?.areFresh).toBe(true);
+      expect(slices).toMatchObject({ areFresh: true, longSliceMs: 200 });
       expect(runsOf(folder, 'old')).toHaveLength(baseline.runs);
     }),
   120_000,
@@ -158,6 +159,15 @@ test('a driver with promises takes turns too', () =>
       expect({ failed: total.failed, end: run.end }).toEqual({ failed: 0, end: 'completed' });
       expect(total.ok).toBeGreaterThan(8);
     }
+  }));
+
+test('a side whose keys run out in a slice does not leave the other one waiting', () =>
+  withFolder(async (folder) => {
+    const { sides } = await startWitnesses();
+    const keys = ['--operations', 'get=1', '--key-generator', 'sequential_int:10'];
+    const { code, stdout, stderr } = await runRkv([...compare, ...sides, ...onePair, ...keys], folder);
+    expect(code, stderr).toBe(5);
+    expect((JSON.parse(stdout) as Comparison).conclusion.headline).toContain('the keys run out');
   }));
 
 test('a side that cannot be reached ends the comparison', () =>

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { BenchFlags } from '../../config/flags.js';
 import { prepareRun } from '../../run/prepare-run.js';
 import { sliceObstacle } from './slice-obstacle.js';
-import { chooseSliceMs, sliceEnds } from './timetable.js';
+import { chooseSliceMs, sliceEnds, watchedGroups } from './timetable.js';
 
 async function obstacleOf(both: BenchFlags, second: BenchFlags = {}) {
   const sides = [{ store: ['redis://127.0.0.1:1'] }, { store: ['redis://127.0.0.1:2'], ...second }];
@@ -29,7 +29,12 @@ test.each<[BenchFlags, BenchFlags, string, boolean]>([
 });
 
 test('a slower store gets longer slices, which still fill a window exactly', () => {
-  const lengths = [0.1, 2, 20, 60].map((latencyMs) => chooseSliceMs(240, { latencyMs, readingMs: 0 }));
-  expect(lengths).toEqual([10, 60, 240, undefined]);
+  const lengths = [0.1, 2, 20, 60].map((latencyMs) => chooseSliceMs(240, latencyMs));
+  expect(lengths).toEqual([5, 60, 240, undefined]);
   expect([...sliceEnds(240, 480, 60)]).toEqual([300, 360, 420, 480]);
+});
+
+test('every round belongs to one group, and a long round is a group of its own', () => {
+  expect(watchedGroups([1, 2, 3, 4, 5], 70)).toEqual([[1, 2], [3, 4], [5]]);
+  expect(watchedGroups([1, 2], 250)).toEqual([[1], [2]]);
 });

@@ -17,7 +17,7 @@ export interface SliceObstacle {
 
 type Rule = readonly [reason: string, applies: (run: Run) => boolean];
 
-const durationMsMin = 2 * windowsPerRun * sliceMsMin;
+const durationMsMin = 4 * windowsPerRun * sliceMsMin;
 
 const impossible: readonly Rule[] = [
   ['the load has faults', ({ plan }) => plan.faults.length > 0],

@@ -16,7 +16,7 @@ export interface SlicedRun extends RunOutcome {
   /** The run's results with only the operations of its short slices, or of its long one. */
   readonly short: Results;
   readonly long: Results | undefined;
-  /** The store's CPU time between its short slices, divided by the time in them, if rkv sees its processes. */
+  /** The store's CPU time during the other sides' short slices, per time in its own, if rkv sees its processes. */
   readonly outsideShare: number | undefined;
 }
 
@@ -40,7 +40,8 @@ export class SlicedSide {
   readonly #usage = new ServerUsage();
   #pids: readonly number[] = [];
   #isStarted = false;
-  readonly #cpuUs = { from: 0, inside: 0, short: 0, all: 0 };
+  readonly #cpuUs = { from: 0, outside: 0, short: 0, all: 0 };
+  #watchedMs = 0;
 
   constructor(options: SlicedSideOptions) {
     const { plan, shared, sides } = options;
@@ -70,29 +71,26 @@ export class SlicedSide {
     return latencyStatistics(this.#warmUpLatencies)?.p50 ?? 0;
   }
 
-  /** Returns how long it takes to read the store's CPU time, which grows with its number of threads. */
-  timeReadingMs(): number {
-    const timeOnce = (): number => {
-      const startedMs = performance.now();
-      this.#readCpuUs();
-      return performance.now() - startedMs;
-    };
-    return Math.min(timeOnce(), timeOnce(), timeOnce());
-  }
-
   /** Reads the store's CPU time at the start of the short slices, at their end, or at the end of the run. */
   mark(edge: 'from' | 'short' | 'all'): void {
     this.#cpuUs[edge] = this.#readCpuUs() - (edge === 'from' ? 0 : this.#cpuUs.from);
   }
 
-  async runShortSlice(untilMs: number): Promise<void> {
+  /** Counts the store's CPU time as outside its slices, until the returned function is called. */
+  watchOutside(): () => void {
     const beforeUs = this.#readCpuUs();
-    await this.load.runUntil(untilMs);
-    this.#cpuUs.inside += this.#readCpuUs() - beforeUs;
+    return () => {
+      this.#cpuUs.outside += this.#readCpuUs() - beforeUs;
+    };
+  }
+
+  /** Counts the side's own slice in a round that was watched. */
+  countWatched(sliceMs: number): void {
+    this.#watchedMs += sliceMs;
   }
 
   conclude({ results, folder }: RunOutcome): SlicedRun {
-    const { inside, short: cpuUs, all } = this.#cpuUs;
+    const { outside, short: cpuUs, all } = this.#cpuUs;
     const isWhole = this.#isStarted || (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * all;
     const isSeen = cpuUs > 0 && isWhole;
     const short = this.#short.resultsOf(results, isSeen ? cpuUs : undefined);
@@ -101,7 +99,7 @@ export class SlicedSide {
       folder,
       short: short ?? results,
       long: this.#long.resultsOf(results, undefined),
-      outsideShare: isSeen && short ? (cpuUs - inside) / 1e6 / short.run.measuredSeconds : undefined,
+      outsideShare: isSeen && short ? outside / 1000 / this.#watchedMs : undefined,
     };
   }
 

@@ -10,13 +10,16 @@ import { listeningProcesses } from './listening-processes.js';
  */
 export const slicedDurationsMs = { seen: 2000, unseen: 4000 };
 /** The shorter the slices, the more of the machine's noise the sides share, and the more switching costs. */
-export const sliceMsMin = 10;
+export const sliceMsMin = 5;
 export const windowsPerRun = 8;
 
 /** A slice lasts this many median service times, so that little of it goes into filling and draining. */
 const latenciesPerSlice = { wanted: 25, min: 5 };
-/** A slice lasts this many times as long as it takes to read the store's CPU time. */
-const readingsPerSlice = 10;
+/**
+ * The stores' CPU time is read around one round of slices in this period. Reading it around every round would
+ * take long, and add noise.
+ */
+const watchedEveryMs = 125;
 
 export function defaultDurationMs(plans: readonly BenchPlan[]): number {
   const isSeen = (plan: BenchPlan): boolean =>
@@ -37,12 +40,9 @@ export function slicedPlan(plan: BenchPlan): BenchPlan {
 }
 
 /** Returns the slice length, which divides a window, or undefined if the store is too slow for any. */
-export function chooseSliceMs(
-  windowMs: number,
-  { latencyMs, readingMs }: { latencyMs: number; readingMs: number },
-): number | undefined {
+export function chooseSliceMs(windowMs: number, latencyMs: number): number | undefined {
   if (windowMs < latenciesPerSlice.min * latencyMs) return undefined;
-  const wantedMs = Math.max(sliceMsMin, latenciesPerSlice.wanted * latencyMs, readingsPerSlice * readingMs);
+  const wantedMs = Math.max(sliceMsMin, latenciesPerSlice.wanted * latencyMs);
   return windowMs / Math.max(1, Math.floor(windowMs / wantedMs));
 }
 
@@ -51,4 +51,12 @@ export function* sliceEnds(fromMs: number, toMs: number, sliceMs: number): Gener
   const count = Math.max(1, Math.round((toMs - fromMs) / sliceMs));
   for (let slice = 1; slice < count; slice++) yield fromMs + ((toMs - fromMs) * slice) / count;
   yield toMs;
+}
+
+/** Divides rounds into groups, of which the last round is watched. */
+export function watchedGroups<Round>(rounds: readonly Round[], sliceMs: number): Round[][] {
+  const size = Math.ceil(watchedEveryMs / sliceMs);
+  return Array.from({ length: Math.ceil(rounds.length / size) }, (_, at) =>
+    rounds.slice(at * size, (at + 1) * size),
+  );
 }

@@ -1,5 +1,5 @@
 // The entry point of a load thread that several loads share. Each load has a port of its own, and behaves on
-// it like an ordinary load thread. The main thread decides whose slice is next.
+// it like an ordinary load thread. The main thread decides the order of the slices.
 import { type MessagePort, parentPort } from 'node:worker_threads';
 import type { LoadPlan } from '../load-plan.js';
 import type { TimerLine } from '../precise-timer.js';
@@ -15,29 +15,39 @@ export type ToSharedThread =
       line: TimerLine | undefined;
       turns: { id: number; sides: number } | undefined;
     }
-  | { kind: 'slice'; id: number; untilUs: number };
+  | { kind: 'slices'; slices: readonly Slice[] };
 
-/** Sent on a load's port when its slice has ended and nothing is in flight. */
-export interface PausedMessage {
-  kind: 'paused';
-  nowUs: number;
+/** A load runs until its own clock shows `untilUs`. */
+export interface Slice {
+  id: number;
+  untilUs: number;
 }
 
-const gates = new Map<number, SliceGate>();
+/** Sent on a load's port when all slices of a message have ended and nothing is in flight. */
+export interface PausedMessage {
+  kind: 'paused';
+}
+
+const loads = new Map<number, { gate: SliceGate; postPaused(): void }>();
 
 parentPort!.on('message', (message: ToSharedThread) => {
-  if (message.kind === 'slice') {
-    gates.get(message.id)?.runUntil(message.untilUs);
-    return;
-  }
+  if (message.kind === 'slices') return runSlices(message.slices, 0);
   const { plan, port, line, turns } = message;
   const served = { plan, port, line, ownsThread: true, abandon: () => port.close() };
   port.once('close', () => line?.port.close());
   if (turns === undefined) return void serveLoad(served);
-  const onPaused = (nowUs: number): void =>
-    port.postMessage({ kind: 'paused', nowUs } satisfies PausedMessage);
-  const gate = new SliceGate({ workers: plan.workerIds.length, sides: turns.sides }, onPaused);
-  gates.set(turns.id, gate);
-  port.once('close', () => gates.delete(turns.id));
+  const postPaused = (): void => port.postMessage({ kind: 'paused' } satisfies PausedMessage);
+  const gate = new SliceGate({ workers: plan.workerIds.length, sides: turns.sides }, postPaused);
+  loads.set(turns.id, { gate, postPaused });
+  port.once('close', () => loads.delete(turns.id));
   void serveLoad({ ...served, gate, clock: gate.clock, probe: gate.probe });
 });
+
+function runSlices(slices: readonly Slice[], from: number): void {
+  for (let at = from; at < slices.length; at++) {
+    const { id, untilUs } = slices[at]!;
+    // A slice ends while its loop handles a reply, which must be finished before another loop starts.
+    if (loads.get(id)?.gate.runUntil(untilUs, () => setImmediate(runSlices, slices, at + 1))) return;
+  }
+  for (const id of new Set(slices.map((slice) => slice.id))) loads.get(id)?.postPaused();
+}

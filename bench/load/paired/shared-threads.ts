@@ -5,7 +5,7 @@ import type { FromLoadThread, LoadPlan } from '../load-plan.js';
 import { hostOf, type LoadHost, type LoadThread } from '../load-threads.js';
 import { startWorker } from '../load-worker.js';
 import type { TimerLine } from '../precise-timer.js';
-import type { PausedMessage, ToSharedThread } from './shared-thread.js';
+import type { PausedMessage, Slice, ToSharedThread } from './shared-thread.js';
 
 /** Makes a load wait for its slices, and decides when its run hears of each event. */
 export interface Slicing {
@@ -57,11 +57,8 @@ export class SharedThreads {
     });
   }
 
-  /** Gives a load its next slice in one thread. */
-  startSlice(thread: number, id: number, untilUs: number): void {
-    this.#workers
-      .get(`sliced ${thread}`)
-      ?.postMessage({ kind: 'slice', id, untilUs } satisfies ToSharedThread);
+  startSlices(thread: number, slices: readonly Slice[]): void {
+    this.#workers.get(`sliced ${thread}`)?.postMessage({ kind: 'slices', slices } satisfies ToSharedThread);
   }
 
   async close(): Promise<void> {

@@ -13,7 +13,7 @@ const overdueCheckMs = 5;
 export class SliceGate implements LoadGate {
   readonly clock = new SliceClock();
   readonly probe: SliceProbe;
-  readonly #onPaused: (nowUs: number) => void;
+  #onSliceEnd: () => void;
   #loop: GatedLoop | undefined;
   #startWorkers: (from: number, to: number) => void = () => {};
   /** The workers of a closed loop that wait for the next slice. */
@@ -25,10 +25,10 @@ export class SliceGate implements LoadGate {
   #isPaused = false;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor({ workers, sides }: { workers: number; sides: number }, onPaused: (nowUs: number) => void) {
+  constructor({ workers, sides }: { workers: number; sides: number }, onWaiting: () => void) {
     this.#waiting = new Uint8Array(workers);
     this.probe = new SliceProbe(sides);
-    this.#onPaused = onPaused;
+    this.#onSliceEnd = onWaiting;
   }
 
   attach(loop: GatedLoop, startWorkers: (from: number, to: number) => void): void {
@@ -43,10 +43,14 @@ export class SliceGate implements LoadGate {
     return true;
   }
 
-  /** Runs the load until its clock shows `untilUs` and its operations have ended, then calls `onPaused`. */
-  runUntil(untilUs: number): void {
+  /**
+   * Runs the load until its clock shows `untilUs` and its operations have ended, then calls `onEnd`. Returns false
+   * instead if the load has ended, or if an earlier slice went past that time.
+   */
+  runUntil(untilUs: number, onEnd: () => void): boolean {
     const loop = this.#loop!;
-    if (loop.isEnded) return;
+    if (loop.isEnded || this.clock.nowUs() >= untilUs) return false;
+    this.#onSliceEnd = onEnd;
     this.#untilUs = untilUs;
     this.#isPaused = false;
     this.probe.resume();
@@ -63,6 +67,7 @@ export class SliceGate implements LoadGate {
       from = waiting.indexOf(1, to);
     }
     this.#startDue();
+    return true;
   }
 
   /** Returns a dispatch that hands out no operation between slices. */
@@ -83,7 +88,7 @@ export class SliceGate implements LoadGate {
   #checkIn(ms: number): void {
     this.#timer = setTimeout(() => {
       const loop = this.#loop!;
-      if (loop.isEnded) return;
+      if (loop.isEnded) return this.#onSliceEnd();
       loop.readClock();
       this.#startDue();
       if (loop.nowUs >= this.#untilUs) this.#pauseIfDrained();
@@ -97,7 +102,7 @@ export class SliceGate implements LoadGate {
     this.clock.pause();
     this.probe.pause();
     clearTimeout(this.#timer);
-    this.#onPaused(this.clock.nowUs());
+    this.#onSliceEnd();
   }
 }
 

@@ -1,6 +1,6 @@
 // The main thread's side of loads that share their threads. To its run, a `SlicedLoad` is a `LoadHost` like
-// any other. It withholds the messages "ready" and "finished", so that no run starts its timers, or writes its
-// files and stops its store, while another one is being prepared or measured.
+// any other. It withholds "ready" until all loads can begin, and everything after it until all have ended. No
+// run therefore starts its timers, writes its files or stops its store while another is prepared or measured.
 import type { LoadPlan, WindowReport } from '../load-plan.js';
 import { hostOf, type LoadHost, type LoadProbe, type LoadThread } from '../load-threads.js';
 import type { TimerLine } from '../precise-timer.js';
@@ -11,13 +11,18 @@ interface SlicedLoadOptions {
   threads: number;
   /** The number of loads that take turns. */
   sides: number;
+  /** Receives each window at once. */
   onWindow(window: WindowReport): void;
 }
 
 interface ThreadState {
-  index: number;
   state: 'opening' | 'ready' | 'running' | 'paused' | 'over';
-  nowUs: number;
+}
+
+/** A load runs until its own clock shows `untilMs`, unless an earlier slice went past that time. */
+export interface Turn {
+  readonly load: SlicedLoad;
+  readonly untilMs: number;
 }
 
 export class SlicedLoad {
@@ -50,14 +55,21 @@ export class SlicedLoad {
     return this.#until(isResting);
   }
 
-  /** Runs the load until its own clock shows `untilMs`. Does nothing if an earlier slice went past that time. */
-  runUntil(untilMs: number): Promise<void> {
-    for (const thread of this.#threads) {
-      if (thread.state !== 'paused' || thread.nowUs >= untilMs * 1000) continue;
-      thread.state = 'running';
-      this.#options.shared.startSlice(thread.index, this.#id, untilMs * 1000);
+  /**
+   * Runs the turns in order. A single thread switches between them itself, because a thread that sleeps between
+   * slices often wakes on another core, which makes slices much noisier. Several threads must wait for each other.
+   */
+  static async run(turns: readonly Turn[]): Promise<void> {
+    if (turns.length === 0) return;
+    const { shared, threads } = turns[0]!.load.#options;
+    for (const batch of threads === 1 ? [turns] : turns.map((turn) => [turn])) {
+      const loads = [...new Set(batch.map(({ load }) => load))];
+      const slices = batch.map(({ load, untilMs }) => ({ id: load.#id, untilUs: untilMs * 1000 }));
+      for (const thread of loads.flatMap((load) => load.#threads))
+        if (thread.state === 'paused') thread.state = 'running';
+      for (let thread = 0; thread < threads; thread++) shared.startSlices(thread, slices);
+      await Promise.all(loads.map((load) => load.#until(isResting)));
     }
-    return this.#until(isResting);
   }
 
   /** Lets the run finish. */
@@ -82,20 +94,21 @@ export class SlicedLoad {
 
   #open(plan: LoadPlan, line: TimerLine | undefined): LoadThread {
     const { shared, sides, onWindow } = this.#options;
-    const thread: ThreadState = { index: plan.thread, state: 'opening', nowUs: 0 };
+    const thread: ThreadState = { state: 'opening' };
     this.#threads.push(thread);
     const onEvent: Slicing['onEvent'] = (event, deliver) => {
       if (event.kind === 'paused') {
-        thread.state = 'paused';
-        thread.nowUs = event.nowUs;
+        if (thread.state !== 'over') thread.state = 'paused';
       } else if (event.kind === 'ready') {
         thread.state = 'ready';
         this.#afterRelease('ready', deliver);
       } else if (event.kind === 'finished' || event.kind === 'exit') {
         thread.state = 'over';
         this.#afterRelease('finished', deliver);
+      } else if (event.kind === 'window') {
+        onWindow(event);
+        this.#afterRelease('finished', deliver);
       } else {
-        if (event.kind === 'window') onWindow(event);
         deliver();
       }
       this.#onChange();
