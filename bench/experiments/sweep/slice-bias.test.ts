@@ -59,13 +59,13 @@ test('healthy stores stay in slices', () => {
 test('deferred work, unseen processes and a dependence on the slice length end the slices', () => {
   const biasOf = (b: Store) => sliceBias(slicedSweep({ a: {}, b }), 0);
   expect(biasOf({ speed: 1.5, outsideShare: 0.5 })).toContain('b works between its slices');
-  expect(biasOf({ outsideShare: 0.06 })).toContain('b does more work between its slices than a');
+  expect(biasOf({ outsideShare: 0.06 })).toBeUndefined();
   expect(biasOf({ outsideShare: undefined })).toContain('cannot see whether b works');
   expect(biasOf({ speed: 1.5, long: 0.9 })).toContain('depends on the slice length');
 });
 
 test('a lead that work between the slices could explain is not claimed', () => {
-  const b = { speed: 1.025, outsideShare: 0.028 };
+  const b = { speed: 1.05, outsideShare: 0.06 };
   expect(shareOf((seed) => hasLoser(slicedSweep({ a: {}, b }, seed, [1, 2, 3, 4])))).toBeLessThan(0.2);
 });
 

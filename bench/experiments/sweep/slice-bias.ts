@@ -10,10 +10,13 @@ import { materialBias } from '../../statistics/paired/decide-effect.js';
 
 /** A sweep has no tolerance. With this one, a bias of 2% is material. */
 const tolerance = 0.04;
-/** Outside CPU time is so steady that one repeat suffices to show this share of a core. */
+/**
+ * One repeat suffices to show this share of a core outside the slices. Less can be a store's housekeeping, and is
+ * added to the margin of the ranking.
+ */
 const evidentShare = 0.1;
 /** A sweep makes many of these tests, and each false alarm repeats a point in whole runs. */
-const confidence = { outside: 0.8, byLength: 0.98 };
+const confidence = 0.995;
 /** The short slices may differ from an uninterrupted load by this much without a caution. */
 const disagreementMax = 0.05;
 
@@ -53,21 +56,10 @@ function biasBetween(
   const differences = (read: (run: SweepRun) => number): number[] =>
     own.map((run, repeat) => read(run) - read(other[repeat]!)).filter(Number.isFinite);
   const effect = mean(differences(({ values }) => Math.log(values[metric] ?? Number.NaN)));
-  const material = materialBias(tolerance, effect);
-  const isBias = (values: readonly number[], level: number): boolean => {
-    const { low, high } = meanInterval(values, level);
-    return values.length > 1 && (low > 0 || high < 0) && Math.abs(mean(values)) > material;
-  };
-  const outside = differences(outsideOf);
-  if (isBias(outside, confidence.outside)) {
-    const [more, less] = mean(outside) > 0 ? [own, other] : [other, own];
-    const size = percent(Math.expm1(Math.abs(mean(outside))));
-    return `${more[0]!.store} does more work between its slices than ${less[0]!.store} (${size} of a core)`;
-  }
-  return isBias(
-    differences((run) => longOverShort(run, metric)),
-    confidence.byLength,
-  )
+  const byLength = differences((run) => longOverShort(run, metric));
+  const { low, high } = meanInterval(byLength, confidence);
+  const isSignificant = byLength.length > 1 && (low > 0 || high < 0);
+  return isSignificant && Math.abs(mean(byLength)) > materialBias(tolerance, effect)
     ? `the difference between ${other[0]!.store} and ${own[0]!.store} depends on the slice length`
     : undefined;
 }
