@@ -121,9 +121,13 @@ function loopDelayFlaws(input: VerdictInput): Flaw[] {
   ];
 }
 
-function lateAdvice({ machineCpuShare }: VerdictInput): string {
-  const isBusy = machineCpuShare !== null && machineCpuShare > machineShareMax;
-  return isBusy ? otherMachine : 'Use more --threads, a lower rate or an idle machine';
+/** JIT compilation delays operations for about half a second, which can set the p99 of a run up to this long. */
+const startMattersSecondsMax = 30;
+
+function lateAdvice({ machineCpuShare, schedule, warmUpSeconds, measuredSeconds }: VerdictInput): string {
+  if (machineCpuShare !== null && machineCpuShare > machineShareMax) return otherMachine;
+  const mayBeStart = schedule !== null && warmUpSeconds === 0 && measuredSeconds <= startMattersSecondsMax;
+  return `Use ${mayBeStart ? '--warm-up 2s, ' : ''}more --threads, a lower rate or an idle machine`;
 }
 
 /** Agents' windows are merged as if they started together, so their start skew must be small. */

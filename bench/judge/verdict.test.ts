@@ -105,6 +105,12 @@ describe('the verdict', () => {
       /operations started late by 1\.50 ms/i,
     ],
     [
+      'a short run without a warm-up started operations late',
+      { schedule, scheduleLagMs: latencies(1.5), measuredSeconds: 10, plannedSeconds: 10 },
+      'GENERATOR-BOUND',
+      /\. Use --warm-up 2s, more --threads/,
+    ],
+    [
       'operations were dropped',
       { schedule: { ...schedule, dropped: 2 } },
       'GENERATOR-BOUND',
@@ -332,7 +338,7 @@ describe('the verdict', () => {
 
   test('says when the machine, and not the generator, was late', () => {
     const late = { ...good, schedule, scheduleLagMs: latencies(3) };
-    expect(verdictOf({ ...late, wakeLateMs: 0.2 }).reasons[0]).toMatch(/\. Use more --threads/);
+    expect(verdictOf({ ...late, wakeLateMs: 0.2 }).reasons[0]).toMatch(/\. Use .*more --threads/);
     expect(verdictOf({ ...late, wakeLateMs: 2 })).toMatchObject({
       kind: 'GENERATOR-BOUND',
       reasons: [expect.stringMatching(/^.* late by 2\.00 ms\. Generate the load from a less busy machine$/)],
