@@ -4,6 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The slowest files of the whole test suite, including the end-to-end tests. */
 const longest = [
+  'drivers/redis/cluster/redis-cluster.e2e',
   'server/e2e/chaos.e2e',
   'server/testing/simulation/register-run',
   'bench/run/open-loop.e2e',
@@ -13,6 +14,12 @@ const longest = [
   'server/testing/simulation/mutations/mutations',
   'server/e2e/redis-suite.e2e',
   'bench/run/bench.e2e',
+  'server/e2e/restarts-page.e2e',
+  'bench/run/verify.e2e',
+  'drivers/write-a-driver.e2e',
+  'server/e2e/restarts.e2e',
+  'bench/stores/own-network.e2e',
+  'server/e2e/tutorial.e2e',
   'bin/smoke',
   'server/storage/lmdb/bad-disk',
   'bench/experiments/search/search',
