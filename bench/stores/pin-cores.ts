@@ -1,8 +1,8 @@
 // Gives a started store and the load generator separate cores, so that they do not take CPU time from each
 // other. It needs Linux and taskset. The hardware threads of one core are never split between the store and
 // the generator.
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { pinProcess } from '../../platform/affinity.js';
 
 /** CPU numbers in taskset's list format. */
 export interface Pinning {
@@ -31,6 +31,11 @@ export function splitCores(cores: readonly (readonly number[])[], loadThreads: n
   return { generator: cores.slice(0, half).flat().join(), store: cores.slice(half).flat().join() };
 }
 
+/** Returns a division whose generator half is only for the load threads. It needs one core less than `pinGenerator`. */
+export function tightPinning(loadThreads: number): Pinning | undefined {
+  return splitCores(allowedCores(), loadThreads - 1);
+}
+
 /** Pins this process to the generator's cores. Returns undefined if that is not possible. */
 export function pinGenerator(loadThreads: number, split = splitCores): PinnedCores | undefined {
   if (shared === undefined) {
@@ -38,9 +43,9 @@ export function pinGenerator(loadThreads: number, split = splitCores): PinnedCor
     const pinning = split(cores, loadThreads);
     if (pinning === undefined) return undefined;
     const allowed = cores.flat().join();
-    if (!setAffinity(pinning.generator)) {
+    if (!pinProcess(process.pid, pinning.generator)) {
       // taskset may have moved some threads before it failed.
-      setAffinity(allowed);
+      pinProcess(process.pid, allowed);
       return undefined;
     }
     shared = { pinning, allowed, runs: 0 };
@@ -49,14 +54,10 @@ export function pinGenerator(loadThreads: number, split = splitCores): PinnedCor
   joined.runs++;
   const release = (): void => {
     if (--joined.runs > 0) return;
-    setAffinity(joined.allowed);
+    pinProcess(process.pid, joined.allowed);
     shared = undefined;
   };
   return { ...joined.pinning, release };
-}
-
-function setAffinity(cpus: string): boolean {
-  return spawnSync('taskset', ['-a', '-p', '-c', cpus, `${process.pid}`], { stdio: 'ignore' }).status === 0;
 }
 
 function allowedCores(): number[][] {

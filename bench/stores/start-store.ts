@@ -76,6 +76,7 @@ async function launchStore(
     });
     return {
       pinning,
+      lacksCores: launch.pin && pinning === undefined,
       lost,
       stop,
       ...accessTo(group, network),

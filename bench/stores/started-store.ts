@@ -13,6 +13,8 @@ export interface StartedStore {
   description: string;
   product: string;
   pinning?: Pinning | undefined;
+  /** Set if pinning is wanted, but the machine has too few cores for it. */
+  lacksCores?: boolean;
   /** Names of the servers that exited unexpectedly, as opposed to being stopped by a fault. */
   readonly lost: readonly string[];
   /** Set for a cluster of `--store`. */

@@ -7,7 +7,9 @@ import { SlicedLoad, type Turn } from '../../load/paired/sliced-load.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import { formatMetric } from '../../statistics/index.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
+import type { Pinning } from '../../stores/pin-cores.js';
 import type { Series, SeriesRun } from '../series/series.js';
+import { allCpus, pinStores } from './pin-pair.js';
 import { sameServerReason } from './slice-obstacle.js';
 import { type SlicedRun, SlicedSide } from './sliced-side.js';
 import { chooseSliceMs, slicedPlan, sliceEnds, sliceMsMin, watchedGroups } from './timetable.js';
@@ -68,6 +70,7 @@ class RunningPair {
   readonly #cancel = new AbortController();
   readonly #random: Xoshiro128;
   readonly #longFromMs: number;
+  #pinning: Pinning | undefined;
 
   constructor(options: PairOptions) {
     const { sides, shared, index, hasLongSlice } = options;
@@ -102,6 +105,7 @@ class RunningPair {
 
   end(isComplete: boolean): void {
     if (!isComplete) this.#cancel.abort();
+    if (this.#pinning !== undefined) this.#options.shared.pin(allCpus(this.#pinning));
     for (const { load } of this.#sides) load.end();
   }
 
@@ -142,6 +146,7 @@ class RunningPair {
   async #alternate(): Promise<number | string> {
     const sides = this.#sides;
     const { warmUpMs, durationMs, reportIntervalMs } = this.#planned[0]!.plan;
+    for (const side of sides) side.mark('from');
     await SlicedLoad.run(this.#rounds(sliceEnds(0, warmUpMs, sliceMsMin)).flat());
     const latencyMs = Math.max(...sides.map((side) => side.latencyMs));
     // One slow warm-up in a later pair is no reason to give up the pairs so far.
@@ -149,6 +154,7 @@ class RunningPair {
     const sliceMs = chooseSliceMs(reportIntervalMs, latencyMs) ?? (mayRefuse ? undefined : reportIntervalMs);
     if (sliceMs === undefined)
       return `a latency of ${formatMetric(latencyMs, 'p50')} is too high for slices of this --duration`;
+    this.#pin();
     for (const side of sides) side.mark('from');
     for (const rounds of watchedGroups(
       this.#rounds(sliceEnds(warmUpMs, this.#longFromMs, sliceMs)),
@@ -161,6 +167,12 @@ class RunningPair {
     await SlicedLoad.run(this.#rounds([warmUpMs + durationMs]).flat());
     for (const side of sides) side.mark('all');
     return sliceMs;
+  }
+
+  #pin(): void {
+    const stores = this.#sides.map((side) => side.warmStore);
+    this.#pinning = pinStores(stores, this.#planned[0]!.plan.threads);
+    if (this.#pinning !== undefined) this.#options.shared.pin(this.#pinning.generator);
   }
 
   /** Measures what each store does during the slices of the others. */

@@ -10,6 +10,7 @@ import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
 import { ServerUsage } from '../../stores/probes/process-usage.js';
 import type { StartedStore } from '../../stores/started-store.js';
 import { listeningProcesses } from './listening-processes.js';
+import type { WarmStore } from './pin-pair.js';
 
 /** An ordinary run with a folder of its own, whose load ran in slices. */
 export interface SlicedRun extends RunOutcome {
@@ -39,7 +40,7 @@ export class SlicedSide {
   readonly #warmUpLatencies = new LatencyHistogram();
   readonly #usage = new ServerUsage();
   #pids: readonly number[] = [];
-  #isStarted = false;
+  #store: StartedStore | undefined;
   readonly #cpuUs = { from: 0, outside: 0, short: 0, all: 0 };
   #watchedMs = 0;
 
@@ -53,7 +54,7 @@ export class SlicedSide {
 
   /** `store` is undefined unless rkv started it. */
   findProcesses(store: StartedStore | undefined): void {
-    this.#isStarted = store !== undefined;
+    this.#store = store;
     this.#pids = store?.pids() ?? listeningProcesses(this.#options.plan.endpoints);
   }
 
@@ -63,7 +64,7 @@ export class SlicedSide {
 
   /** The memory of a store that rkv started, or 0. */
   get startedBytes(): number {
-    return this.#isStarted ? (this.#usage.read(this.#pids)?.rssBytes ?? 0) : 0;
+    return this.#store === undefined ? 0 : (this.#usage.read(this.#pids)?.rssBytes ?? 0);
   }
 
   /** The median service time of the warm-up, or 0 if no operation succeeded. */
@@ -71,7 +72,13 @@ export class SlicedSide {
     return latencyStatistics(this.#warmUpLatencies)?.p50 ?? 0;
   }
 
-  /** Reads the store's CPU time at the start of the short slices, at their end, or at the end of the run. */
+  /** Call this after the warm-up, with a mark 'from' before it. */
+  get warmStore(): WarmStore {
+    const usedCores = (this.#readCpuUs() - this.#cpuUs.from) / 1000 / this.#options.plan.warmUpMs;
+    return { store: this.#store, usedCores };
+  }
+
+  /** Reads the store's CPU time at the start of a phase, at the end of the short slices, or at the end of the run. */
   mark(edge: 'from' | 'short' | 'all'): void {
     this.#cpuUs[edge] = this.#readCpuUs() - (edge === 'from' ? 0 : this.#cpuUs.from);
   }
@@ -91,7 +98,8 @@ export class SlicedSide {
 
   conclude({ results, folder }: RunOutcome): SlicedRun {
     const { outside, short: cpuUs, all } = this.#cpuUs;
-    const isWhole = this.#isStarted || (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * all;
+    const isWhole =
+      this.#store !== undefined || (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * all;
     const isSeen = cpuUs > 0 && isWhole;
     const short = this.#short.resultsOf(results, isSeen ? cpuUs : undefined);
     return {

@@ -1,6 +1,7 @@
 // The entry point of a load thread that several loads share. Each load has a port of its own, and behaves on
 // it like an ordinary load thread. The main thread decides the order of the slices.
 import { type MessagePort, parentPort } from 'node:worker_threads';
+import { pinThisThread } from '../../../platform/affinity.js';
 import type { LoadPlan } from '../load-plan.js';
 import type { TimerLine } from '../precise-timer.js';
 import { serveLoad } from '../serve-load.js';
@@ -15,6 +16,7 @@ export type ToSharedThread =
       line: TimerLine | undefined;
       turns: { id: number; sides: number } | undefined;
     }
+  | { kind: 'pin'; cpus: string }
   | { kind: 'slices'; slices: readonly Slice[] };
 
 /** A load runs until its own clock shows `untilUs`. */
@@ -31,6 +33,7 @@ export interface PausedMessage {
 const loads = new Map<number, { gate: SliceGate; postPaused(): void }>();
 
 parentPort!.on('message', (message: ToSharedThread) => {
+  if (message.kind === 'pin') return void pinThisThread(message.cpus);
   if (message.kind === 'slices') return runSlices(message.slices, 0);
   const { plan, port, line, turns } = message;
   const served = { plan, port, line, ownsThread: true, abandon: () => port.close() };

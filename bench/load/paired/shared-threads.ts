@@ -61,6 +61,12 @@ export class SharedThreads {
     this.#workers.get(`sliced ${thread}`)?.postMessage({ kind: 'slices', slices } satisfies ToSharedThread);
   }
 
+  /** Moves the threads that run slices to these CPUs, before their next slice. */
+  pin(cpus: string): void {
+    for (const [name, worker] of this.#workers)
+      if (name.startsWith('sliced')) worker.postMessage({ kind: 'pin', cpus } satisfies ToSharedThread);
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#workers.values()].map((worker) => worker.terminate()));
   }

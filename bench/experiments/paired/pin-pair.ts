@@ -1,0 +1,42 @@
+// Separates the stores of a pair from the load threads on a machine with too few cores for ordinary pinning. Left to
+// itself, the scheduler often treats one of two equal processes worse, which doubles the spread between pairs.
+import { pinProcess } from '../../../platform/affinity.js';
+import { type Pinning, tightPinning } from '../../stores/pin-cores.js';
+import { processTree } from '../../stores/process-tree.js';
+import type { StartedStore } from '../../stores/started-store.js';
+
+export interface WarmStore {
+  /** Undefined unless rkv started the store. */
+  readonly store: StartedStore | undefined;
+  /** The store's CPU time in the warm-up, divided by the time in its own slices. */
+  readonly usedCores: number;
+}
+
+/** A store with one busy thread measures slightly more than one core, because of its housekeeping. */
+const usedShareMax = 1.15;
+
+/**
+ * Pins every store to the same cores, and returns the division, or leaves them all alone. A store that uses more cores
+ * than it would get is never pinned, because that would hide a change in how well it scales.
+ */
+export function pinStores(sides: readonly WarmStore[], loadThreads: number): Pinning | undefined {
+  const pinning = tightPinning(loadThreads);
+  if (pinning === undefined) return undefined;
+  const coresMax = usedShareMax * pinning.store.split(',').length;
+  const fitting = sides.flatMap(({ store, usedCores }) => {
+    if (store?.lacksCores !== true || usedCores > coresMax) return [];
+    const [pid, ...others] = store.pids().flatMap((root) => processTree(root) ?? []);
+    return pid === undefined || others.length > 0 ? [] : [{ store, pid }];
+  });
+  if (fitting.length < sides.length) return undefined;
+  if (!fitting.every(({ pid }) => pinProcess(pid, pinning.store))) {
+    for (const { pid } of fitting) pinProcess(pid, allCpus(pinning));
+    return undefined;
+  }
+  for (const { store } of fitting) store.pinning = pinning;
+  return pinning;
+}
+
+export function allCpus({ generator, store }: Pinning): string {
+  return `${generator},${store}`;
+}
