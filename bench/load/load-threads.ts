@@ -210,6 +210,7 @@ export function hostOf(open: (plan: LoadPlan, line: TimerLine | undefined) => Lo
       const vote = new CompilerVote({ mayStop: leavesNoCore(plan) });
       thread.on('message', (message) => {
         if (message.kind === 'window') vote.onWindow(message);
+        else if (message.kind === 'finished') vote.end();
       });
       thread.once('exit', () => vote.end());
       return thread;
