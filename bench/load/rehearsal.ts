@@ -1,6 +1,7 @@
-// Runs a short load against a no-op driver before the real one. Otherwise the first operations would be late,
+// Runs short loads that never reach the store before the real one. Otherwise the first operations would be late,
 // because code is parsed and compiled on first use.
 import { nullDriver } from '../../drivers/null.js';
+import { type StandIn, startStandIn } from '../../drivers/stand-ins.js';
 import type { Driver } from '../config/driver.js';
 import { LoadClock, monotonicUs } from './load-loop.js';
 import { type LoadPlan, plannedMs } from './load-plan.js';
@@ -19,41 +20,68 @@ interface Round {
   durationMs: number;
 }
 
-const compilingRound: Round = { rate: 10_000, durationMs: 30 };
+const compilingRound: Round = { rate: 5000, durationMs: 40 };
 /**
- * V8's optimizing compiler needs a few hundred milliseconds of CPU time for the load loop. Next to a polling
- * thread, it takes them from the store. This round gets much of that work done before the run.
+ * V8's optimizing compiler needs about half a second of CPU time for the load loop and the driver. Next to a
+ * polling thread, it would take that from the store. The last round also compiles the code that waits.
  */
-const optimizingRound: Round = { rate: 60_000, durationMs: 300 };
+const optimizingRounds: readonly Round[] = [
+  { rate: 25_000, durationMs: 400 },
+  { rate: 10_000, durationMs: 250 },
+];
 /** A shorter run is only a trial, for which a quick start matters more. */
 const optimizedMsMin = 3000;
 
 /** `parts` are the same as for the real load. */
 export async function rehearse(parts: RehearsalParts): Promise<void> {
-  const { plan, line } = parts;
-  // The first round also shows V8 that a loop has several instances, so it does not optimize for only one.
-  await runRound(parts, compilingRound);
-  if (line === undefined && plannedMs(plan) >= optimizedMsMin) await runRound(parts, optimizingRound);
+  const { plan, driver, line } = parts;
+  const noOp = { ...parts, driver: noOpDrivers[driver.openTicketed === undefined ? 'plain' : 'ticketed'] };
+  if (line !== undefined || plannedMs(plan) < optimizedMsMin) return runRounds(noOp, [compilingRound]);
+  const rounds = [compilingRound, ...optimizingRounds];
+  // With routes, the fault proxy would take the stand-in for a server of the store.
+  const standIn =
+    'name' in plan.driver && plan.routes === undefined ? await startStandIn(plan.driver.name) : undefined;
+  if (standIn === undefined) return runRounds(noOp, rounds);
+  await runRounds({ ...parts, plan: aimedAt(standIn, plan) }, rounds).finally(standIn.close);
 }
 
-async function runRound(parts: RehearsalParts, round: Round): Promise<void> {
+async function runRounds(parts: RehearsalParts, rounds: readonly Round[]): Promise<void> {
+  // V8 specializes code for one load unless it has seen several that are still alive.
+  const loads: OpenLoad[] = [];
+  for (const round of rounds) loads.push(await runRound(parts, round));
+}
+
+/** Like a real load, a round first waits for its start. */
+const startDelayUs = 3000;
+
+async function runRound(parts: RehearsalParts, round: Round): Promise<OpenLoad> {
   const clock = new LoadClock();
-  let load: OpenLoad | undefined;
-  await new Promise<void>((resolve, reject) => {
-    openLoad({
-      ...parts,
-      plan: rehearsalOf(parts.plan, round),
-      driver: parts.driver.openTicketed === undefined ? noOpDrivers.plain : noOpDrivers.ticketed,
-      clock,
-      post: () => {},
-      onEnd: () => resolve(),
-    }).then((opened) => {
-      load = opened;
-      clock.startAt({ atUs: monotonicUs(), atEpochMs: 0 });
-      load.begin();
-    }, reject);
+  let onEnd = (): void => {};
+  const ended = new Promise<void>((resolve) => {
+    onEnd = resolve;
   });
-  await load!.close();
+  // The real plan was cloned from the main thread, which gives its objects other hidden classes than literals have.
+  const plan = structuredClone(rehearsalOf(parts.plan, round));
+  // In a real load, the observer of garbage collections sometimes queues an immediate behind the pacer's.
+  const post = (): void => void setImmediate(() => {});
+  const load = await openLoad({ ...parts, plan, clock, post, onEnd: () => onEnd() });
+  clock.startAt({ atUs: monotonicUs() + startDelayUs, atEpochMs: 0 });
+  load.begin();
+  await ended;
+  await load.close();
+  return load;
+}
+
+/** Returns the plan with nothing but the stand-in to connect to, and only the operations that it knows. */
+function aimedAt({ endpoint, operations: known }: StandIn, plan: LoadPlan): LoadPlan {
+  const operations = plan.operations.filter(({ name }) => known.includes(name));
+  return {
+    ...plan,
+    endpoints: [endpoint],
+    driverOptions: {},
+    connectionsPerServer: undefined,
+    operations: operations.length > 0 ? operations : [{ name: 'get', weight: 1 }],
+  };
 }
 
 /**
@@ -71,7 +99,8 @@ function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
     mode: {
       kind: 'rate',
       schedule: {
-        profile: { lead: [], spans: [{ kind: 'hold', seconds: 0.01, rate }], repeats: true },
+        // Whole numbers would make V8 store the curve's fields as integers at first.
+        profile: { lead: [], spans: [{ kind: 'hold', seconds: 1 / 99, rate }], repeats: true },
         arrival: plan.mode.kind === 'rate' ? plan.mode.schedule.arrival : 'poisson',
         per: plan.mode.kind === 'rate' ? plan.mode.schedule.per : 'run',
         atLimit: 'queue',
@@ -88,6 +117,8 @@ function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
     coolDownMs: Math.min(plan.coolDownMs, 10),
     operationsMax: Number.POSITIVE_INFINITY,
     reportIntervalMs: 10,
+    timeoutMs: 1000,
+    shutdownOnError: false,
     raw: false,
     record: false,
     verify: undefined,

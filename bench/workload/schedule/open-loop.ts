@@ -9,6 +9,21 @@ import {
 } from './arrivals.js';
 import { type Dispatch, type DispatchCounts, DueHeap, type OnDropped } from './dispatch.js';
 
+/** The limit policy in a form that needs no string comparison per operation. */
+interface Limit {
+  /** Whether an operation is dropped if no worker is free when it is due. */
+  readonly drops: boolean;
+  /** An operation that is later than this is dropped. */
+  readonly lateAfterUs: number;
+}
+
+function limitOf({ schedule: { atLimit, lateAfterMs } }: ArrivalSource): Limit {
+  return {
+    drops: atLimit === 'drop',
+    lateAfterUs: atLimit === 'skip-late' ? lateAfterMs * 1000 : Number.POSITIVE_INFINITY,
+  };
+}
+
 interface OpenLoopDispatchOptions {
   source: ArrivalSource;
   /** Worker i (from 1) belongs to this thread if (i - 1) modulo threads = thread. */
@@ -31,6 +46,7 @@ export class OpenLoopDispatch implements Dispatch {
   /** A second cursor over the schedule, used to count the operations that are due. */
   readonly #due: ThreadArrivals;
   readonly #workers: number;
+  readonly #limit: Limit;
   /** A ring buffer of free workers, in the order in which they became free. */
   readonly #free: Int32Array;
   #freeHead = 0;
@@ -45,6 +61,7 @@ export class OpenLoopDispatch implements Dispatch {
     const { source, threads, thread } = options;
     this.#options = options;
     this.#workers = source.workers;
+    this.#limit = limitOf(source);
     this.#working = Math.ceil((source.workers - thread) / threads);
     this.#free = new Int32Array(this.#working);
     this.#arrivals = new ThreadArrivals(options);
@@ -52,7 +69,7 @@ export class OpenLoopDispatch implements Dispatch {
   }
 
   get nextUs(): number {
-    const isWaiting = this.#freeCount === 0 && this.#options.source.schedule.atLimit !== 'drop';
+    const isWaiting = this.#freeCount === 0 && !this.#limit.drops;
     return isWaiting ? Number.POSITIVE_INFINITY : this.#arrivals.atUs;
   }
 
@@ -65,10 +82,10 @@ export class OpenLoopDispatch implements Dispatch {
   }
 
   take(nowUs: number, endUs: number): number {
-    const { atLimit, lateAfterMs } = this.#options.source.schedule;
+    const { drops, lateAfterUs } = this.#limit;
     while (this.#arrivals.atUs <= nowUs && this.#arrivals.atUs < endUs) {
       const dueUs = this.#arrivals.atUs;
-      if (atLimit === 'skip-late' && nowUs - dueUs > lateAfterMs * 1000) {
+      if (nowUs - dueUs > lateAfterUs) {
         this.#drop();
       } else if (this.#freeCount > 0) {
         this.owner = this.#ownerOf(this.#arrivals);
@@ -77,7 +94,7 @@ export class OpenLoopDispatch implements Dispatch {
         this.#arrivals.advance();
         this.#counts.started++;
         return this.#takeFree(nowUs);
-      } else if (atLimit === 'drop') {
+      } else if (drops) {
         this.#drop();
       } else {
         return -1;
@@ -193,6 +210,7 @@ export class PerWorkerDispatch implements Dispatch {
   readonly #arrivals: ArrivalSequence[];
   /** A second cursor over each schedule, used to count the operations that are due. */
   readonly #due: ArrivalSequence[];
+  readonly #limit: Limit;
   readonly #idle: DueHeap;
   readonly #freeSinceUs: Float64Array;
   /** When each worker's last operation started, or NaN before its first. */
@@ -205,6 +223,7 @@ export class PerWorkerDispatch implements Dispatch {
     this.#options = options;
     this.#arrivals = workerIds.map((id) => workerArrivals(source, id));
     this.#due = workerIds.map((id) => workerArrivals(source, id));
+    this.#limit = limitOf(source);
     this.#idle = new DueHeap(workerIds.length);
     this.#freeSinceUs = new Float64Array(workerIds.length);
     this.#startedUs = new Float64Array(workerIds.length).fill(Number.NaN);
@@ -226,13 +245,13 @@ export class PerWorkerDispatch implements Dispatch {
   }
 
   take(nowUs: number, endUs: number): number {
-    const { atLimit, lateAfterMs } = this.#options.source.schedule;
+    const { lateAfterUs } = this.#limit;
     while (this.#idle.nextUs <= nowUs && this.#idle.nextUs < endUs) {
       const dueUs = this.#idle.nextUs;
       const worker = this.#idle.pop();
       const arrivals = this.#arrivals[worker]!;
       arrivals.advance();
-      if (atLimit === 'skip-late' && nowUs - dueUs > lateAfterMs * 1000) {
+      if (nowUs - dueUs > lateAfterUs) {
         this.#drop(worker, dueUs);
         this.#idle.push(worker, arrivals.atUs);
         continue;
@@ -253,7 +272,7 @@ export class PerWorkerDispatch implements Dispatch {
     // A worker that has not run an operation yet cannot have delayed one.
     if (startedUs >= 0 && arrivals.atUs <= nowUs) {
       this.#counts.limitedUs += (nowUs - Math.max(arrivals.atUs, startedUs)) / this.#arrivals.length;
-      while (this.#options.source.schedule.atLimit === 'drop' && arrivals.atUs <= nowUs) {
+      while (this.#limit.drops && arrivals.atUs <= nowUs) {
         this.#drop(worker, arrivals.atUs);
         arrivals.advance();
       }

@@ -1,0 +1,69 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { expect, test } from 'vitest';
+import { type Driver, ticketMissing, ticketOk } from '../config/driver.js';
+import { basePlan } from '../testing/run-loops.js';
+import { loadDriver } from './find-driver.js';
+import type { LoadPlan } from './load-plan.js';
+import { rehearse } from './rehearsal.js';
+import { ThreadProbe } from './resource-probe.js';
+
+const profile = { lead: [], spans: [{ kind: 'hold' as const, seconds: 60, rate: 10_000 }], repeats: false };
+const mode: LoadPlan['mode'] = {
+  kind: 'rate',
+  schedule: { profile, arrival: 'constant', per: 'run', atLimit: 'queue', lateAfterMs: 0 },
+};
+
+/** Rehearses for a store that counts its connections, and collects the results that the driver reported. */
+async function rehearsed(name: string, changes: Partial<LoadPlan> = {}) {
+  let storeConnections = 0;
+  const store = createServer((socket) => {
+    storeConnections++;
+    socket.destroy();
+  });
+  await once(store.listen(0, '127.0.0.1'), 'listening');
+  const endpoints = [{ host: '127.0.0.1', port: (store.address() as AddressInfo).port }];
+  const results = new Set<number>();
+  const real = await loadDriver({ name });
+  const driver: Driver = {
+    ...real,
+    openTicketed: (context) => {
+      const complete = context.complete.bind(context);
+      context.complete = (ticket, result) => {
+        results.add(result);
+        complete(ticket, result);
+      };
+      return real.openTicketed!(context);
+    },
+  };
+  const operations = ['get', 'put'].map((operation) => ({ name: operation, weight: 1 }));
+  const plan = { ...basePlan, driver: { name }, mode, durationMs: 5000, endpoints, operations, ...changes };
+  await rehearse({ plan, driver, line: undefined, ownsThread: false, probe: new ThreadProbe() });
+  store.close();
+  return { results, storeConnections };
+}
+
+test.each(['redis', 'memcached', 'http'])(
+  'the %s driver rehearses hits and misses without connecting to the store',
+  async (name) => {
+    const { results, storeConnections } = await rehearsed(name);
+    expect([...results]).toEqual(expect.arrayContaining([ticketOk, ticketMissing]));
+    expect(storeConnections).toBe(0);
+  },
+);
+
+test('settings that name other servers, and unknown operations, are left out', async () => {
+  const { results, storeConnections } = await rehearsed('redis', {
+    driverOptions: { sentinel: { master: 'main' }, tls: true },
+    operations: [{ name: 'flush', weight: 1 }],
+  });
+  expect([results.has(ticketOk), storeConnections]).toEqual([true, 0]);
+});
+
+test.each<[string, string, Partial<LoadPlan>]>([
+  ['a driver without a stand-in', 'rkv', {}],
+  ["a user's driver with the name of a built-in one", 'redis', { driver: { path: '/drivers/redis.js' } }],
+  ['the driver of a short run', 'redis', { durationMs: 1000 }],
+])('%s is never opened', async (_, name, changes) => {
+  expect(await rehearsed(name, changes)).toEqual({ results: new Set(), storeConnections: 0 });
+});
