@@ -52,6 +52,11 @@ test.each(['redis', 'memcached', 'http'])(
   },
 );
 
+test('a short closed loop is rehearsed too', async () => {
+  const { results, storeConnections } = await rehearsed('redis', { mode: basePlan.mode });
+  expect([results.has(ticketOk), storeConnections]).toEqual([true, 0]);
+});
+
 test('settings that name other servers, and unknown operations, are left out', async () => {
   const { results, storeConnections } = await rehearsed('redis', {
     driverOptions: { sentinel: { master: 'main' }, tls: true },
@@ -64,6 +69,8 @@ test.each<[string, string, Partial<LoadPlan>]>([
   ['a driver without a stand-in', 'rkv', {}],
   ["a user's driver with the name of a built-in one", 'redis', { driver: { path: '/drivers/redis.js' } }],
   ['the driver of a short run', 'redis', { durationMs: 1000 }],
+  ['the driver of a closed loop with a warm-up', 'redis', { mode: basePlan.mode, warmUpMs: 1000 }],
+  ['the driver of a long closed loop', 'redis', { mode: basePlan.mode, durationMs: 600_000 }],
 ])('%s is never opened', async (_, name, changes) => {
   expect(await rehearsed(name, changes)).toEqual({ results: new Set(), storeConnections: 0 });
 });

@@ -1,8 +1,9 @@
-// Runs short loads that never reach the store before the real one. Otherwise the first operations would be late,
-// because code is parsed and compiled on first use.
+// Runs short loads that never reach the store before the real one. Otherwise the first operations would be late
+// or slow, because code is parsed and compiled on first use.
 import { nullDriver } from '../../drivers/null.js';
 import { type StandIn, startStandIn } from '../../drivers/stand-ins.js';
 import type { Driver } from '../config/driver.js';
+import type { RateProfile } from '../workload/schedule/index.js';
 import { LoadClock, monotonicUs } from './load-loop.js';
 import { type LoadPlan, plannedMs } from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
@@ -16,6 +17,7 @@ const noOpDrivers = {
 type RehearsalParts = Pick<LoadParts, 'plan' | 'driver' | 'line' | 'ownsThread' | 'probe'>;
 
 interface Round {
+  /** A closed loop ignores the rate. */
   rate: number;
   durationMs: number;
 }
@@ -32,17 +34,29 @@ const optimizingRounds: readonly Round[] = [
 /** A shorter run is only a trial, for which a quick start matters more. */
 const optimizedMsMin = 3000;
 
+/** A cold start costs a closed loop about 0.3 s of its throughput, which a run this long no longer shows. */
+const coldMattersMsMax = 60_000;
+
 /** `parts` are the same as for the real load. */
 export async function rehearse(parts: RehearsalParts): Promise<void> {
   const { plan, driver, line } = parts;
-  const noOp = { ...parts, driver: noOpDrivers[driver.openTicketed === undefined ? 'plain' : 'ticketed'] };
-  if (line !== undefined || plannedMs(plan) < optimizedMsMin) return runRounds(noOp, [compilingRound]);
-  const rounds = [compilingRound, ...optimizingRounds];
+  const isOptimized = line === undefined && plannedMs(plan) >= optimizedMsMin;
+  const rounds = isOptimized ? [compilingRound, ...optimizingRounds] : [compilingRound];
+  const standIn = isOptimized && showsColdStart(plan) ? await standInFor(plan) : undefined;
+  if (standIn !== undefined)
+    await runRounds({ ...parts, plan: aimedAt(standIn, plan) }, rounds).finally(standIn.close);
+  // A closed loop has no schedule to keep, and would gain nothing from a no-op driver.
+  else if (plan.mode.kind === 'rate')
+    await runRounds({ ...parts, driver: noOpDrivers[driver.openTicketed ? 'ticketed' : 'plain'] }, rounds);
+}
+
+function showsColdStart({ mode, warmUpMs, durationMs }: LoadPlan): boolean {
+  return mode.kind === 'rate' || (warmUpMs === 0 && durationMs <= coldMattersMsMax);
+}
+
+async function standInFor({ driver, routes }: LoadPlan): Promise<StandIn | undefined> {
   // With routes, the fault proxy would take the stand-in for a server of the store.
-  const standIn =
-    'name' in plan.driver && plan.routes === undefined ? await startStandIn(plan.driver.name) : undefined;
-  if (standIn === undefined) return runRounds(noOp, rounds);
-  await runRounds({ ...parts, plan: aimedAt(standIn, plan) }, rounds).finally(standIn.close);
+  return 'name' in driver && routes === undefined ? startStandIn(driver.name) : undefined;
 }
 
 async function runRounds(parts: RehearsalParts, rounds: readonly Round[]): Promise<void> {
@@ -84,29 +98,28 @@ function aimedAt({ endpoint, operations: known }: StandIn, plan: LoadPlan): Load
   };
 }
 
+/** A closed loop batches its requests differently with many workers, but not with more than these. */
+const closedWorkersMax = 128;
+
 /**
  * Returns a short plan with the same operations, which touches no files and calls no user
  * functions. It passes through the same phases, because V8 discards optimized code that takes a new branch.
  */
 function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
+  const workers = plan.mode.kind === 'rate' ? 4 : Math.min(plan.workerIds.length, closedWorkersMax);
+  // Whole numbers would make V8 store the fields of the rate curve as integers at first.
+  const profile: RateProfile = { lead: [], spans: [{ kind: 'hold', seconds: 1 / 99, rate }], repeats: true };
   return {
     ...plan,
-    workerIds: [1, 2, 3, 4],
-    concurrentWorkers: 4,
+    workerIds: Array.from({ length: workers }, (_, index) => index + 1),
+    concurrentWorkers: workers,
     threads: 1,
     thread: 0,
     role: {},
-    mode: {
-      kind: 'rate',
-      schedule: {
-        // Whole numbers would make V8 store the curve's fields as integers at first.
-        profile: { lead: [], spans: [{ kind: 'hold', seconds: 1 / 99, rate }], repeats: true },
-        arrival: plan.mode.kind === 'rate' ? plan.mode.schedule.arrival : 'poisson',
-        per: plan.mode.kind === 'rate' ? plan.mode.schedule.per : 'run',
-        atLimit: 'queue',
-        lateAfterMs: 0,
-      },
-    },
+    mode:
+      plan.mode.kind === 'rate'
+        ? { kind: 'rate', schedule: { ...plan.mode.schedule, profile, atLimit: 'queue' } }
+        : plan.mode,
     operations: plan.operations.map(({ name, weight }) => ({ name, weight })),
     keyGenerator: ['uniform_int', 100_000],
     valueGenerator: ['fixed_bin', 100],

@@ -51,7 +51,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
   const opening = loadDriver(plan.driver).then(async (driver) => {
     if (isConsumer(plan.delivery))
       return openConsumerLoad({ plan, driver, clock, line, ownsThread, probe, post, onEnd });
-    if (plan.mode.kind === 'rate') await rehearse({ plan, driver, line, ownsThread, probe });
+    await rehearse({ plan, driver, line, ownsThread, probe });
     // A ticketed driver never blocks the thread.
     if (driver.openTicketed === undefined) heartbeat = await startHeartbeat(clock);
     const stoppedDuring = heartbeat?.stoppedDuring;
