@@ -181,13 +181,14 @@ export function trendFlaws({ steadyState, warmUpSeconds }: VerdictInput, isDistu
       : []),
   ];
   const trend = (problem: string, advice: string): Flaw[] => [flaw('trend', { problem, advice, effects })];
-  if (explains(machine, change))
+  if (machine?.isTrend === true && explains(machine, change))
     return trend(
-      `this machine became ${percent(Math.abs(machine!.relativeChange))} ${direction} during the run, and ${what} with it`,
+      `this machine became ${percent(Math.abs(machine.relativeChange))} ${direction} during the run, and ${what} with it`,
       steadyMachine,
     );
-  if (isDisturbed) return trend(`${what} during the run, and this machine may be the cause`, steadyMachine);
-  const steady = machine == null ? '' : `, and this machine ${machinePart(machine, change)}`;
+  if (isDisturbed || explains(machine, change))
+    return trend(`${what} during the run, and this machine may be the cause`, steadyMachine);
+  const steady = machine == null ? '' : `, and this machine’s CPU ${machinePart(machine, change)}`;
   return trend(
     `the store became ${direction} during the run${steady}: ${what}`,
     warmUpSeconds > 0 ? 'Use a longer --warm-up or a longer run' : 'Use --warm-up or a longer run',
@@ -238,7 +239,7 @@ function seconds(value: number): string {
 
 /** The machine explains a change if it changed in the same direction by at least half as much. */
 function explains(machine: Trend | null | undefined, change: number): boolean {
-  return machine?.isTrend === true && machine.relativeChange / change >= 0.5;
+  return machine != null && machine.relativeChange / change >= 0.5;
 }
 
 /** Describes a change in the machine that is too small to explain the change in the store. */

@@ -273,12 +273,14 @@ describe('the verdict', () => {
     });
     const theStore = /^The store became faster during the run.*\. Use --warm-up or a longer run$/;
     expect(reasonWith(null).reasons[0]).toMatch(theStore);
-    expect(reasonWith({ ...faster, isTrend: false }).reasons[0]).toMatch(
-      /, and this machine did not: throughput/,
+    expect(reasonWith({ ...faster, relativeChange: 0.03, isTrend: false }).reasons[0]).toMatch(
+      /, and this machine’s CPU did not: throughput/,
     );
+    // A few readings rarely show a significant trend, which does not mean that the machine was steady.
+    expect(reasonWith({ ...faster, isTrend: false }).reasons[0]).toMatch(/this machine may be the cause/);
     expect(reasonWith({ ...faster, relativeChange: -0.4 }).reasons[0]).toMatch(theStore);
     expect(reasonWith({ ...faster, relativeChange: 0.1 }).reasons[0]).toMatch(
-      /the store became faster during the run, and this machine only by 10%: throughput/i,
+      /the store became faster during the run, and this machine’s CPU only by 10%: throughput/i,
     );
   });
 

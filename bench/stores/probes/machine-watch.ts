@@ -180,7 +180,7 @@ function microseconds(pattern: RegExp, path: string): number | null {
 }
 
 const workRounds = 5;
-const workSteps = 50_000;
+const workSteps = 20_000;
 
 function timeWork(): number {
   const fromMs = performance.now();
@@ -190,15 +190,28 @@ function timeWork(): number {
 }
 
 /**
+ * Advances four independent random generators. A single one would leave most of the core idle, and would not slow
+ * down when another virtual machine uses the core's other hardware thread.
+ *
  * The loop is in a separate function. Otherwise V8 would optimize it before the code that follows the loop
  * has ever run, and would deoptimize it after every round.
  */
 function work(seed: number): number {
-  let state = seed;
+  let a = seed;
+  let b = seed ^ 1;
+  let c = seed ^ 2;
+  let d = seed ^ 3;
   for (let step = 0; step < workSteps; step++) {
-    state ^= state << 13;
-    state ^= state >>> 17;
-    state ^= state << 5;
+    a = xorshift(a);
+    b = xorshift(b);
+    c = xorshift(c);
+    d = xorshift(d);
   }
-  return state;
+  return a | b | c | d;
+}
+
+function xorshift(state: number): number {
+  let next = state ^ (state << 13);
+  next ^= next >>> 17;
+  return next ^ (next << 5);
 }
