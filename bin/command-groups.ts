@@ -2,11 +2,13 @@
 import type { CommandModule } from 'yargs';
 import { serverVerbs } from '../server/cli/index.js';
 
-export type CommandLoaders = Readonly<Record<string, () => Promise<CommandModule>>>;
+/** A loader may leave out the subcommands other than the one that it is given. */
+export type CommandLoaders = Readonly<Record<string, (subcommand?: string) => Promise<CommandModule>>>;
 
 // The commands have different argument types, so they need a cast to a common type.
 const benchVerbs = {
-  bench: async () => (await import('../bench/cli/bench-command.js')).benchCommand,
+  bench: async (subcommand?: string) =>
+    (await import('../bench/cli/bench-command.js')).loadBenchCommand(subcommand),
   charts: async () => (await import('../bench/cli/charts-command.js')).chartsCommand,
   ui: async () => (await import('../bench/cli/ui-command.js')).uiCommand,
   agent: async () => (await import('../bench/cli/agent-command.js')).agentCommand,

@@ -87,8 +87,8 @@ if (verb === 'bench') await exitWhenPrinted();
 async function loadCommands(): Promise<CommandModule[]> {
   if (verb === '--version') return [];
   const all: CommandLoaders = Object.assign({}, ...Object.values(commandGroups));
-  const loaders = Object.hasOwn(all, verb) ? [all[verb]!] : Object.values(all);
-  return Promise.all(loaders.map((load) => load()));
+  if (Object.hasOwn(all, verb)) return [await all[verb]!(process.argv[3])];
+  return Promise.all(Object.values(all).map((load) => load()));
 }
 
 /** yargs cannot group commands, so this inserts a heading above the first command of each group. */

@@ -1,7 +1,10 @@
 // Reads tables as spreadsheets and other tools save them: any line ending, quoted cells, common separators,
 // decimal commas, empty rows, and Excel's `sep=;` line. Callers interpret the columns.
-import papa from 'papaparse';
+import { createRequire } from 'node:module';
 import { readNumber } from './numbers.js';
+
+// Importing this CommonJS package takes ten times as long as requiring it, because Node.js scans it for exports.
+const papa = createRequire(import.meta.url)('papaparse') as typeof import('papaparse').default;
 
 /** A malformed table. The message says where and why. */
 export class CsvError extends Error {

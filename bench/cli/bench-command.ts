@@ -1,39 +1,32 @@
-// Registers the subcommands of `rkv bench`.
+// Registers the subcommands of `rkv bench`. Each is imported on demand, which keeps startup fast.
 import type { CommandModule } from 'yargs';
-import { compareCommand } from '../experiments/compare/compare-command.js';
-import { searchCommand } from '../experiments/search/search-command.js';
-import { sweepCommand } from '../experiments/sweep/sweep-command.js';
-import { historyCommand } from '../experiments/trend/history-command.js';
-import { checkCommand } from './check-command.js';
-import { fromCommand } from './from/from-command.js';
-import { driversCommand, listCommand } from './list-command.js';
-import { replayCommand } from './replay/replay-command.js';
-import { traceCommand } from './replay/trace-command.js';
-import { runCommand } from './run-command.js';
-import { runsCommand } from './runs-command.js';
-import { showCommand } from './show-command.js';
-import { verifyCommand } from './verify-command.js';
 
-export const benchCommand: CommandModule = {
-  command: 'bench',
-  describe: 'Benchmark a store: measure, compare, and draw charts',
-  builder: (yargs) =>
-    yargs
-      .command(runCommand)
-      .command(fromCommand)
-      .command(sweepCommand)
-      .command(compareCommand)
-      .command(replayCommand)
-      .command(traceCommand)
-      .command(searchCommand)
-      .command(runsCommand)
-      .command(showCommand)
-      .command(historyCommand)
-      .command(verifyCommand)
-      .command(checkCommand)
-      .command(listCommand)
-      .command(driversCommand)
-      .demandCommand(1, 'No bench command given.')
-      .strict(),
-  handler: () => {},
-};
+// The commands have different argument types, so they need a cast to a common type.
+const subcommands = {
+  run: async () => (await import('./run-command.js')).runCommand,
+  from: async () => (await import('./from/from-command.js')).fromCommand,
+  sweep: async () => (await import('../experiments/sweep/sweep-command.js')).sweepCommand,
+  compare: async () => (await import('../experiments/compare/compare-command.js')).compareCommand,
+  replay: async () => (await import('./replay/replay-command.js')).replayCommand,
+  trace: async () => (await import('./replay/trace-command.js')).traceCommand,
+  search: async () => (await import('../experiments/search/search-command.js')).searchCommand,
+  runs: async () => (await import('./runs-command.js')).runsCommand,
+  show: async () => (await import('./show-command.js')).showCommand,
+  history: async () => (await import('../experiments/trend/history-command.js')).historyCommand,
+  verify: async () => (await import('./verify-command.js')).verifyCommand,
+  check: async () => (await import('./check-command.js')).checkCommand,
+  list: async () => (await import('./list-command.js')).listCommand,
+  drivers: async () => (await import('./list-command.js')).driversCommand,
+} as unknown as Readonly<Record<string, () => Promise<CommandModule>>>;
+
+/** Loads `rkv bench` with the named subcommand. Without a known name, it loads all of them for help and suggestions. */
+export async function loadBenchCommand(name = ''): Promise<CommandModule> {
+  const loaders = Object.hasOwn(subcommands, name) ? [subcommands[name]!] : Object.values(subcommands);
+  const commands = await Promise.all(loaders.map((load) => load()));
+  return {
+    command: 'bench',
+    describe: 'Benchmark a store: measure, compare, and draw charts',
+    builder: (yargs) => yargs.command(commands).demandCommand(1, 'No bench command given.').strict(),
+    handler: () => {},
+  };
+}

@@ -7,7 +7,8 @@
 // few hundred non-empty counters instead of the whole array.
 
 import assert from 'node:assert/strict';
-import { build, type Histogram, type JsHistogram } from 'hdr-histogram-js';
+import { createRequire } from 'node:module';
+import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 import { percentileShares } from '../../results/format.js';
 import { StepCounter } from '../../results/latency-steps.js';
 import type { LatencyStatistics } from '../../results/schema.js';
@@ -158,6 +159,8 @@ export class LatencyHistogram {
 
   /** Converts to an hdr-histogram-js histogram. */
   fold(): Histogram {
+    // The package takes 0.1 s to load, and a load thread never needs it.
+    const { build } = createRequire(import.meta.url)('hdr-histogram-js') as typeof import('hdr-histogram-js');
     const histogram = build({
       lowestDiscernibleValue: 1,
       highestTrackableValue: this.coveredUs,
