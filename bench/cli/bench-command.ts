@@ -26,7 +26,10 @@ export async function loadBenchCommand(name = ''): Promise<CommandModule> {
   return {
     command: 'bench',
     describe: 'Benchmark a store: measure, compare, and draw charts',
-    builder: (yargs) => yargs.command(commands).demandCommand(1, 'No bench command given.').strict(),
+    builder: (yargs) => {
+      for (const command of commands) yargs.command(command);
+      return yargs.demandCommand(1, 'No bench command given.').strict();
+    },
     handler: () => {},
   };
 }

@@ -3,12 +3,8 @@
 import type { ErrorCount, OperationStatistics } from '../../results/schema.js';
 import { failureClasses, type LatencyTime, type PercentileRow } from '../../results/tables.js';
 import type { WindowReport } from '../load/load-plan.js';
-import {
-  inclusiveLatencies,
-  LatencyHistogram,
-  latencyStatistics,
-  percentileSpectrum,
-} from '../statistics/index.js';
+import { inclusiveLatencies, LatencyHistogram, latencyStatistics } from '../statistics/index.js';
+import { percentileSpectrum } from '../statistics/percentile-spectrum.js';
 import { add, type CollectedOperation } from './collected-window.js';
 
 interface OperationTotals extends CollectedOperation {

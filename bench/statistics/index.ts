@@ -8,7 +8,6 @@ export {
   latencyQuantiles,
   latencyRow,
   latencyStatistics,
-  percentileSpectrum,
 } from './latency-histogram.js';
 export {
   comparableValue,

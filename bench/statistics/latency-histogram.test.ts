@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { build } from 'hdr-histogram-js';
 import { describe, expect, test } from 'vitest';
 import { LatencyHistogram, latencyRow, latencyStatistics, trackableUsMax } from './latency-histogram.js';
+import { toHdrHistogram } from './percentile-spectrum.js';
 
 const latency = fc.oneof(
   fc.integer({ min: 0, max: 5000 }),
@@ -26,7 +27,7 @@ describe('LatencyHistogram', () => {
           bitBucketSize: 64,
         });
         for (const value of values) oracle.recordValue(Math.max(1, Math.round(value)));
-        const folded = recorded(values).fold();
+        const folded = toHdrHistogram(recorded(values));
         expect(folded.totalCount).toBe(oracle.totalCount);
         for (const percentile of [0, 10, 50, 90, 95, 99, 99.9, 99.99, 100]) {
           expect(folded.getValueAtPercentile(percentile)).toBe(oracle.getValueAtPercentile(percentile));
@@ -72,7 +73,7 @@ describe('LatencyHistogram', () => {
     const histogram = recorded([1, 50, 3e9]);
     histogram.reset();
     expect(histogram.count).toBe(0);
-    expect(histogram.fold().totalCount).toBe(0);
+    expect(toHdrHistogram(histogram).totalCount).toBe(0);
     expect([...histogram.encode()].slice(4)).toEqual([]);
     histogram.record(7);
     expect(histogram.minUs).toBe(7);
@@ -81,7 +82,7 @@ describe('LatencyHistogram', () => {
   test('counts out-of-range values in the last bucket, and keeps the exact maximum', () => {
     const histogram = recorded([10, 1e12]);
     expect(histogram.maxUs).toBe(1e12);
-    expect(histogram.fold().totalCount).toBe(2);
+    expect(toHdrHistogram(histogram).totalCount).toBe(2);
   });
 
   test('rejects invalid latencies', () => {

@@ -7,8 +7,6 @@
 // few hundred non-empty counters instead of the whole array.
 
 import assert from 'node:assert/strict';
-import { createRequire } from 'node:module';
-import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 import { percentileShares } from '../../results/format.js';
 import { StepCounter } from '../../results/latency-steps.js';
 import type { LatencyStatistics } from '../../results/schema.js';
@@ -157,22 +155,6 @@ export class LatencyHistogram {
     return steps.counts;
   }
 
-  /** Converts to an hdr-histogram-js histogram. */
-  fold(): Histogram {
-    // The package takes 0.1 s to load, and a load thread never needs it.
-    const { build } = createRequire(import.meta.url)('hdr-histogram-js') as typeof import('hdr-histogram-js');
-    const histogram = build({
-      lowestDiscernibleValue: 1,
-      highestTrackableValue: this.coveredUs,
-      numberOfSignificantValueDigits: 3,
-      bitBucketSize: 64,
-      useWebAssembly: false,
-    });
-    const { indexes, counts } = this.counters();
-    for (const index of indexes) histogram.recordValueWithCount(lowestOf(index), counts[index]!);
-    return histogram;
-  }
-
   // These two loops are separate methods, so that V8 has only a small function to optimize during the run.
   #addCounters(indexes: Uint16Array, counts: Float64Array): void {
     for (let i = 0; i < indexes.length; i++) this.#add(indexes[i]!, counts[indexes[i]!]!);
@@ -217,7 +199,7 @@ function counterIndex(us: number): number {
 }
 
 /** The smallest value that `counterIndex` maps to this counter. */
-function lowestOf(index: number): number {
+export function lowestOf(index: number): number {
   if (index < subBuckets) return index;
   const bucket = Math.floor(index / half) - 1;
   return (index - bucket * half) * 2 ** bucket;
@@ -268,52 +250,4 @@ export function latencyRow(
     .map((us) => Math.min(us, maxUs));
   const { minUs, meanUs } = histogram;
   return { minUs: Math.round(minUs), meanUs, medianUs, p95Us, p99Us, p999Us, maxUs, ...window };
-}
-
-/** A point of a percentile curve. */
-export interface SpectrumStep {
-  /** 0 to 100. */
-  readonly percentile: number;
-  readonly us: number;
-  /** Samples of at most `us`, within the histogram's resolution. */
-  readonly count: number;
-}
-
-/** The number of points per halving of the distance to 100%, as in HdrHistogram's percentile iterator. */
-const stepsPerHalf = 5;
-
-/**
- * Returns the percentile curve from the exact minimum to the exact maximum. Empty if there are no samples.
- */
-export function percentileSpectrum(histogram: LatencyHistogram): SpectrumStep[] {
-  const total = histogram.count;
-  if (total === 0) return [];
-  const values = (histogram.fold() as JsHistogram).recordedValuesIterator;
-  values.reset();
-  let reached = values.next();
-  const steps: SpectrumStep[] = [];
-  for (const share of shares(total)) {
-    const wanted = Math.max(1, Math.ceil(share * total));
-    while (reached.totalCountToThisValue < wanted && values.hasNext()) reached = values.next();
-    // A bucket's upper bound may exceed its samples, so clamp it.
-    const us = Math.min(Math.max(reached.valueIteratedTo, histogram.minUs), histogram.maxUs);
-    steps.push({ percentile: share * 100, us, count: reached.totalCountToThisValue });
-  }
-  steps[0] = { ...steps[0]!, us: histogram.minUs };
-  steps.push({ percentile: 100, us: histogram.maxUs, count: total });
-  return steps;
-}
-
-/**
- * Yields the percentiles of the curve as fractions from 0 to 1. Stops when less than one sample would lie
- * above the percentile.
- */
-function* shares(total: number): Generator<number> {
-  for (let left = 1; left * total >= 1; left /= 2) {
-    for (let step = 0; step < stepsPerHalf; step++) {
-      const share = 1 - left * (1 - step / (2 * stepsPerHalf));
-      if ((1 - share) * total < 1) return;
-      yield share;
-    }
-  }
 }

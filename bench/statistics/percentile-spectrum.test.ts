@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { LatencyHistogram, percentileSpectrum } from './latency-histogram.js';
+import { LatencyHistogram } from './latency-histogram.js';
+import { percentileSpectrum } from './percentile-spectrum.js';
 
 function histogramOf(values: readonly number[]): LatencyHistogram {
   const histogram = new LatencyHistogram();

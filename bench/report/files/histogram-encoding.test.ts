@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { decodeFromCompressedBase64, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
 import { expect, test } from 'vitest';
 import { LatencyHistogram } from '../../statistics/index.js';
+import { toHdrHistogram } from '../../statistics/percentile-spectrum.js';
 import { encodeHistogram } from './histogram-encoding.js';
 
 const countersOf = (base64: string) =>
@@ -19,7 +20,7 @@ test('encodes counts byte for byte like hdr-histogram-js, which can decode them'
       const histogram = new LatencyHistogram();
       for (const us of values) histogram.record(us);
       for (let i = 0; i < doublings; i++) histogram.mergeEncoded(histogram.encode());
-      const [encoded, folded] = [encodeHistogram(histogram), histogram.fold()];
+      const [encoded, folded] = [encodeHistogram(histogram), toHdrHistogram(histogram)];
       expect(countersOf(encoded)).toBe(countersOf(encodeIntoCompressedBase64(folded)));
       const decoded = decodeFromCompressedBase64(encoded, 64);
       expect(decoded.totalCount).toBe(values.length * 2 ** doublings);
