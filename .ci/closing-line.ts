@@ -1,27 +1,28 @@
-// A Vitest reporter that lists the skipped tests and then prints the line "N passed, N failed". The script
-// .ci/run adds up these counts.
+// A Vitest reporter that lists the failed and skipped tests and then prints the line "N passed, N failed". The
+// script .ci/run adds up these counts and repeats the failures at the end.
 import type { Reporter, TestModule } from 'vitest/node';
 
 export default class ClosingLine implements Reporter {
   onTestRunEnd(testModules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
     let passed = 0;
-    let failed = unhandledErrors.length;
+    const failures = unhandledErrors.map(() => 'an unhandled error');
     let skipped = 0;
     for (const testModule of testModules) {
       // A file that cannot be loaded or a hook that throws has no failed test, but is still a failure.
       for (const suite of [testModule, ...testModule.children.allSuites()])
-        if (suite.errors().length > 0) failed++;
+        if (suite.errors().length > 0) failures.push(testModule.relativeModuleId);
       for (const test of testModule.children.allTests()) {
         const { state } = test.result();
+        const name = `${testModule.relativeModuleId} > ${test.fullName}`;
         if (state === 'passed') passed++;
-        else if (state === 'failed') failed++;
+        else if (state === 'failed') failures.push(name);
         else {
           skipped++;
-          if (process.env.RKV_REQUIRE_STORES === '1')
-            console.log(`Skipped: ${testModule.relativeModuleId} > ${test.fullName}`);
+          if (process.env.RKV_REQUIRE_STORES === '1') console.log(`Skipped: ${name}`);
         }
       }
     }
-    console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
+    for (const name of failures) console.log(`Failed: ${name}`);
+    console.log(`${passed} passed, ${failures.length} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
   }
 }
