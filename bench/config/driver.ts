@@ -75,6 +75,7 @@ export interface Session {
    * other operation until then.
    */
   cancel?(): void;
+  /** Called once, when the worker is done. It may take up to 2 seconds. */
   close?(): void | Promise<void>;
 }
 

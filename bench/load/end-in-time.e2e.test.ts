@@ -1,4 +1,4 @@
-// The CLI must exit even if a driver blocks its load thread.
+// The CLI must let a driver close, and must exit even if a driver blocks its load thread.
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -80,5 +80,31 @@ test('an unlimited run stops on SIGTERM, even if the driver blocks', async () =>
     run.child.kill('SIGTERM');
     expect((await run.ended).code).toBe(130);
     expect((await resultsIn(folder)).run.end).toBe('interrupted');
+  });
+});
+
+test('every session finishes closing, also after a preload', async () => {
+  await withFolder(async (folder) => {
+    const driver = join(folder, 'driver.mjs');
+    await writeFile(
+      driver,
+      `import { appendFileSync } from 'node:fs';
+      const note = (line) => appendFileSync(new URL('sessions', import.meta.url), line + '\\n');
+      const close = () => new Promise((resolve) => setTimeout(resolve, 200)).then(() => note('closed'));
+      const open = () => {
+        note('opened');
+        setInterval(() => {}, 1000);
+        return { run: async () => ({ kind: 'ok' }), close };
+      };
+      export default { name: 'flushing', defaults: { operations: { put: 1 } }, open };`,
+    );
+    const flags = ['--preload', '--key-generator', 'uniform_int:10', '--max-operations', '10'];
+    const run = startRkv(['bench', 'run', '--driver', driver, ...load, ...flags, '--results', folder]);
+    const { code, stderr } = await run.ended;
+    expect(code, stderr).toBe(0);
+    const lines = (await readFile(join(folder, 'sessions'), 'utf8')).split('\n');
+    const [opened, closed] = ['opened', 'closed'].map((word) => lines.filter((line) => line === word).length);
+    expect(opened).toBeGreaterThan(1);
+    expect(closed).toBe(opened);
   });
 });

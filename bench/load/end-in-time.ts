@@ -1,7 +1,7 @@
 // Enforces deadlines on load threads. A thread that is saturated, or blocked by a driver, cannot run its
 // timers or read messages. Without an external deadline it would outlive its run and ignore Ctrl-C.
 import type { BenchPlan } from '../config/bench-plan.js';
-import { plannedMs } from './load-plan.js';
+import { closeMsMax, plannedMs } from './load-plan.js';
 import type { LoadThreads, ThreadEnd } from './load-threads.js';
 
 /**
@@ -77,10 +77,10 @@ export async function finishInTime(threads: LoadThreads, deadlines: Deadlines): 
 
 /** Node.js timers are limited to about 24 days. */
 const timerMsMax = 2 ** 31 - 1;
-const terminateMsMax = 2000;
+const terminateMsMax = closeMsMax + 500;
 
 /**
- * Terminates the load threads. Worker threads exit at once. A driver that was passed as an object runs in the
+ * Ends the load threads, after their sessions have closed. A driver that was passed as an object runs in the
  * calling thread and cannot be forced to stop, so the wait has a time limit.
  */
 export async function terminateInTime(threads: LoadThreads): Promise<void> {

@@ -123,6 +123,9 @@ export type ToLoadThread =
   /** Like `stop`, but also closes the driver if the run has not started. */
   | { kind: 'leave' };
 
+/** How long a driver's sessions may take to close. */
+export const closeMsMax = 2000;
+
 /** Tells a thread when to start its load. */
 export interface StartMessage {
   kind: 'start';

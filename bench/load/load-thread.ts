@@ -4,7 +4,12 @@ import { parentPort } from 'node:worker_threads';
 import { useRoutes } from '../../drivers/wire/routes.js';
 import { type ServedLoad, serveLoad } from './serve-load.js';
 
+/** Time for the driver's last console output to reach the main thread. */
+const outputMs = 100;
+
 parentPort!.once('message', (given: Pick<ServedLoad, 'plan' | 'line'>) => {
   useRoutes(given.plan.routes);
+  // The thread exits by itself, unless the driver has left a timer or a socket behind.
+  parentPort!.once('close', () => setTimeout(() => process.exit(), outputMs).unref());
   return serveLoad({ ...given, ownsThread: true, port: parentPort!, abandon: () => process.exit() });
 });

@@ -52,6 +52,7 @@ export interface LoadThread {
   on(event: 'message', listener: (message: FromLoadThread) => void): unknown;
   once(event: 'error', listener: (error: Error) => void): unknown;
   once(event: 'exit', listener: () => void): unknown;
+  /** Stops the load and closes its sessions. A thread that does not do so in time is terminated. */
   terminate(): Promise<unknown>;
 }
 

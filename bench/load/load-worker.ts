@@ -1,8 +1,9 @@
-// Starts the worker thread for a load. Loading its code takes a while, so a spare thread can be started in
-// advance.
-import { Worker } from 'node:worker_threads';
+// Starts and ends the worker thread for a load. Loading its code takes a while, so a spare thread can be started
+// in advance.
+import { type MessagePort, Worker } from 'node:worker_threads';
 import { thrownAt } from '../../platform/thrown-at.js';
-import type { LoadPlan } from './load-plan.js';
+import { closeMsMax, type LoadPlan, type ToLoadThread } from './load-plan.js';
+import type { LoadThread } from './load-threads.js';
 import type { TimerLine } from './precise-timer.js';
 import type { ServedLoad } from './serve-load.js';
 
@@ -32,7 +33,7 @@ export function startSpareWorker(): () => Promise<void> {
   return end;
 }
 
-export function openWorker(plan: LoadPlan, line: TimerLine | undefined): Worker {
+export function openWorker(plan: LoadPlan, line: TimerLine | undefined): LoadThread {
   const worker = spare ?? startWorker();
   spare = undefined;
   const load: Pick<ServedLoad, 'plan' | 'line'> = { plan, line };
@@ -44,11 +45,36 @@ export function openWorker(plan: LoadPlan, line: TimerLine | undefined): Worker 
   }
   // This listener adds the source location to the error's message. It must be registered first, because the
   // other error listeners forward only the message.
-  return worker.once('error', (error) => {
+  worker.once('error', (error) => {
     const place = thrownAt(error);
     // A plain assignment would throw if the message is read-only.
     if (place !== undefined) Reflect.set(error, 'message', `${error.message} (${place})`);
   });
+  const gone = new Promise((resolve) => worker.once('exit', resolve));
+  return {
+    postMessage: (message) => worker.postMessage(message),
+    on: worker.on.bind(worker),
+    once: worker.once.bind(worker),
+    terminate: () => dismiss({ port: worker, gone, worker }),
+  };
+}
+
+interface RunningLoad {
+  port: Pick<MessagePort, 'postMessage'>;
+  /** Resolves when the load has closed its sessions, or its thread has exited. */
+  gone: Promise<unknown>;
+  worker: Worker;
+}
+
+/**
+ * Tells a load to leave, and terminates its thread only if it does not. Termination would cut a driver's `close`
+ * short, and it aborts the whole process if the thread is inside a native addon such as lmdb.
+ */
+export async function dismiss({ port, gone, worker }: RunningLoad): Promise<void> {
+  port.postMessage({ kind: 'leave' } satisfies ToLoadThread);
+  const blocked = setTimeout(() => void worker.terminate(), closeMsMax);
+  await gone;
+  clearTimeout(blocked);
 }
 
 export function startWorker(entry = new URL('./load-thread.js', import.meta.url)): Worker {

@@ -9,14 +9,17 @@ import { openConsumerLoad } from './delivery/consumer-load.js';
 import { loadDriver } from './find-driver.js';
 import { type Heartbeat, startHeartbeat } from './heartbeat.js';
 import { LoadClock } from './load-loop.js';
-import type { FromLoadThread, LoadPlan, LoopEnd, ToLoadThread } from './load-plan.js';
+import {
+  closeMsMax,
+  type FromLoadThread,
+  type LoadPlan,
+  type LoopEnd,
+  type ToLoadThread,
+} from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
 import type { TimerLine } from './precise-timer.js';
 import { rehearse } from './rehearsal.js';
 import { ThreadProbe } from './resource-probe.js';
-
-/** Time limit for closing sessions. */
-const closeTimeoutMs = 2000;
 
 /** A load that shares its thread with others brings its own gate, clock and probe. */
 export interface ServedLoad extends Partial<Pick<LoadParts, 'gate' | 'clock' | 'probe'>> {
@@ -94,7 +97,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
   async function finish(end: LoopEnd, reason: string | undefined): Promise<void> {
     probe.stop();
     load!.flush();
-    const timeout = setTimeout(abandon, closeTimeoutMs);
+    const timeout = setTimeout(abandon, closeMsMax);
     post({ kind: 'finished', end, reason, startLateMs, ...load!.facts() });
     await load!.close().catch(() => {});
     clearTimeout(timeout);

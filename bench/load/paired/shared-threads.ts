@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { FromLoadThread, LoadPlan } from '../load-plan.js';
 import { hostOf, type LoadHost, type LoadThread } from '../load-threads.js';
-import { startWorker } from '../load-worker.js';
+import { dismiss, startWorker } from '../load-worker.js';
 import type { TimerLine } from '../precise-timer.js';
 import type { PausedMessage, Slice, ToSharedThread } from './shared-thread.js';
 
@@ -13,9 +13,6 @@ export interface Slicing {
   readonly sides: number;
   onEvent(event: FromLoadThread | PausedMessage | { kind: 'exit' }, deliver: () => void): void;
 }
-
-/** A load that has not closed its port this long after it was told to leave has blocked its thread. */
-const leaveMsMax = 1500;
 
 export class SharedThreads {
   /** Runs preloads and cleanups. They get threads of their own, so that they leave no garbage in the others. */
@@ -48,12 +45,7 @@ export class SharedThreads {
     );
     return Object.assign(events, {
       postMessage: (message: unknown) => port.postMessage(message),
-      terminate: async () => {
-        port.postMessage({ kind: 'leave' });
-        const blocked = setTimeout(() => void worker.terminate(), leaveMsMax);
-        await closed;
-        clearTimeout(blocked);
-      },
+      terminate: () => dismiss({ port, gone: closed, worker }),
     });
   }
 
