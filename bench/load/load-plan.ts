@@ -136,6 +136,8 @@ export interface StartMessage {
 }
 
 export type FromLoadThread =
+  /** The thread has loaded its code and opens the driver now, so any further wait is for the store. */
+  | { kind: 'opening' }
   | { kind: 'ready' }
   /** The driver could not be opened; nothing has been measured. */
   | { kind: 'refused'; message: string }

@@ -58,6 +58,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
     // A ticketed driver never blocks the thread.
     if (driver.openTicketed === undefined) heartbeat = await startHeartbeat(clock);
     const stoppedDuring = heartbeat?.stoppedDuring;
+    post({ kind: 'opening' });
     return openLoad({ plan, driver, clock, line, ownsThread, probe, stoppedDuring, post, onEnd, gate });
   });
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { formatDurationMs } from '../../results/text/formats.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import type { AuditPlan, OperationsReport } from '../load/load-plan.js';
+import type { AuditPlan, FromLoadThread, OperationsReport } from '../load/load-plan.js';
 import type { LoadHost } from '../load/load-threads.js';
 import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 
@@ -13,6 +13,8 @@ import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
  * longer.
  */
 const patienceMsMin = 10_000;
+/** Starting threads can take many seconds on a busy machine, which says nothing about the store. */
+const threadStartMsMax = 60_000;
 const pauseMs = 500;
 const workersMin = 16;
 
@@ -32,14 +34,19 @@ export async function readBack(context: FinalReadsContext, keys: Keys): Promise<
   const { plan, signal, note } = context;
   const patienceMs = Math.max(patienceMsMin, 2 * plan.timeoutMs);
   const stalled = new AbortController();
-  const watchdog = setTimeout(() => stalled.abort(), patienceMs);
   const stop = AbortSignal.any([signal, stalled.signal]);
+  let watchdog = setTimeout(() => stalled.abort(), threadStartMsMax);
+  let isWaitingForStore = false;
+  const waitForStore = (): void => {
+    isWaitingForStore = true;
+    clearTimeout(watchdog);
+    if (!stop.aborted) watchdog = setTimeout(() => stalled.abort(), patienceMs);
+  };
   const onOperations = (report: OperationsReport): void => {
     keys.onOperations(report);
-    if (report.records.length > 0 && !stop.aborted) watchdog.refresh();
+    if (report.records.length > 0) waitForStore();
   };
-  // Starting a thread can take seconds on a busy machine, which says nothing about the store.
-  const firstHost = hostThatReportsOpen(context.host, () => stop.aborted || watchdog.refresh());
+  const firstHost = hostThatReports(context.host, ['opening', 'ready'], waitForStore);
   let failure: string | undefined;
   try {
     for (let pending = keys.pending(), round = 0; pending.length > 0; pending = keys.pending(), round++) {
@@ -55,21 +62,27 @@ export async function readBack(context: FinalReadsContext, keys: Keys): Promise<
         readsOf(plan),
       ).then((outcome) => outcome?.failure?.reason ?? outcome?.abortReason, reasonOf);
       failure = stop.aborted ? (found ?? failure) : found;
+      if (!isWaitingForStore) waitForStore();
     }
     return undefined;
   } finally {
+    stalled.abort();
     clearTimeout(watchdog);
   }
 }
 
-/** Returns a host that calls `onOpen` whenever one of its threads has opened the driver. */
-export function hostThatReportsOpen(host: LoadHost, onOpen: () => void): LoadHost {
+/** Returns a host that calls `onMessage` whenever one of its threads sends a message of these kinds. */
+export function hostThatReports(
+  host: LoadHost,
+  kinds: readonly FromLoadThread['kind'][],
+  onMessage: () => void,
+): LoadHost {
   return {
     startDelayMs: host.startDelayMs,
     watch: (options) => host.watch(options),
     openThread(plan) {
       const thread = host.openThread(plan);
-      thread.on('message', ({ kind }) => kind === 'ready' && onOpen());
+      thread.on('message', ({ kind }) => kinds.includes(kind) && onMessage());
       return thread;
     },
   };

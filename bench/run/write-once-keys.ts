@@ -19,7 +19,7 @@ import {
   writeOnceSequenceFirst,
 } from '../verify/index.js';
 import { getOrPut } from '../workload/custom-commands/get-or-put.js';
-import { type FinalReadsContext, hostThatReportsOpen, readBack } from './read-back.js';
+import { type FinalReadsContext, hostThatReports, readBack } from './read-back.js';
 import { forEachRecord } from './recorded-operations.js';
 
 /** With several workers, one slow request does not stop the trickle. */
@@ -83,7 +83,9 @@ export class WriteOnceKeys {
     const answered = new Promise<void>((resolve) => {
       proceed = resolve;
     });
-    const host = hostThatReportsOpen(this.#context.host, () => setTimeout(proceed, firstKeyMsMax).unref());
+    const host = hostThatReports(this.#context.host, ['ready'], () =>
+      setTimeout(proceed, firstKeyMsMax).unref(),
+    );
     const onOperations = (report: OperationsReport): void => {
       this.#addWrites(report);
       if (this.#keys.size > 0) proceed();

@@ -91,7 +91,18 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
 
   test('follows the same schedule as one machine, can be verified, and survives a restart of the NATS server', async () => {
     await withFolder(async (folder) => {
-      const load = ['--agents', '3', '--rate', '500', '--workers', '7', '--threads', '2', '--duration', '4s'];
+      const load = [
+        '--agents',
+        '3',
+        '--rate',
+        '500',
+        '--workers',
+        '71',
+        '--threads',
+        '2',
+        '--duration',
+        '4s',
+      ];
       const looks = ['--record', '--verify', 'linearizable', '--report-interval', '500ms'];
       const run = startRkv(runArgs(folder, ...load, ...looks));
       await underWay(folder);
@@ -99,12 +110,12 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
       await nats.stop();
       nats = await startNats(port);
       const ended = await run.ended;
-      const { generator, recorded, schedule, total, verification } = resultsOf(ended);
-      expect(ended.code).toBe(0);
+      const { conclusion, generator, recorded, schedule, total, verification } = resultsOf(ended);
+      expect(ended.code, conclusion?.headline).toBe(0);
       expect([schedule!.offered, total.ok, recorded!.operations]).toEqual([2000, 2000, 2000]);
       expect(verification).toMatchObject({ broken: [], unseenReads: 0, undecidedKeys: 0 });
       expect(generator.agents!.map(({ name }) => name).sort()).toEqual(['one', 'three', 'two']);
-      expect(generator.agents!.reduce((sum, { workers }) => sum + workers, 0)).toBe(7);
+      expect(generator.agents!.reduce((sum, { workers }) => sum + workers, 0)).toBe(71);
       expect(generator.agents!.flatMap(({ threads }) => threads).sort()).toEqual([1, 2, 3, 4, 5, 6]);
       expect(generator.agents!.every(({ lost, cpuCores }) => lost === null && cpuCores! > 0)).toBe(true);
     });
