@@ -1,5 +1,6 @@
 // Every V8 flag that rkv sets, and why. Flags are process-wide, so they apply to all threads.
 import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 
 /**
  * Command-line flags for a server process. V8 treats a process that allocates little as idle and shrinks its heap with
@@ -17,6 +18,17 @@ const v8Version = Number.parseFloat(process.versions.v8);
 export function postponeMemoryReducer(): void {
   setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${2 ** 30}`);
   if (v8Version >= 12) setFlagsFromString('--memory-reducer-gc-count=0');
+}
+
+/**
+ * Runs a full garbage collection in this thread. Start-up leaves the heap close to the size at which V8 starts one by
+ * itself, and its helper threads would then take every core for tens of milliseconds in the middle of a measurement.
+ */
+export function collectGarbage(): void {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  setFlagsFromString('--no-expose-gc');
+  collect();
 }
 
 /**

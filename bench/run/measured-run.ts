@@ -1,6 +1,7 @@
 // Runs the load on a prepared store: opens the load threads and files, measures, verifies and writes the
 // results. However the run ends, its faults are undone and its files are complete for what was measured.
 
+import { collectGarbage } from '../../platform/v8-flags.js';
 import type { Results, Verdict } from '../../results/schema.js';
 import type { Measurement } from '../../results/tables.js';
 import { formatEndpoint } from '../../results/text/formats.js';
@@ -184,6 +185,8 @@ export class MeasuredRun {
     note(`${describeLoad(plan)} on ${this.#description}, seed ${plan.randomSeed.join(',')}`);
     const ring = await followRing(plan, live);
     signal.addEventListener('abort', this.#stop, { once: true });
+    // With slices, another side may be running already.
+    if (host.sharedBy === undefined) collectGarbage();
     // Use the monotonic clock, because the wall clock can be adjusted at any time.
     const startedMs = performance.now() + host.startDelayMs;
     const startedAtMs = this.#threads.start();

@@ -89,3 +89,13 @@ test.concurrent('V8 does not schedule the collections that it runs in an idle pr
     expect(stdout).not.toMatch(/Memory reducer: (waiting|started)/);
   });
 });
+
+test.concurrent('the garbage of start-up is collected before the load starts', async () => {
+  await withFolder(async (folder) => {
+    const load = ['--driver', 'null', '--rate', '100', '--no-busy-poll', '--duration', '500ms'];
+    const flags = ['--trace-gc', rkv, 'bench', 'run', ...load, '--no-charts', '--results', folder];
+    const { stdout } = await promisify(execFile)(process.execPath, flags);
+    // V8 gives "testing" as the reason for a collection that was requested.
+    expect(stdout).toMatch(/Mark-Compact.* testing/);
+  });
+});
