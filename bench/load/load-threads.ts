@@ -20,7 +20,7 @@ import {
   type ToLoadThread,
   type WindowReport,
 } from './load-plan.js';
-import { openWorker } from './load-worker.js';
+import { type LoadThread, openWorker } from './load-worker.js';
 import { type TimerLine, timerThread } from './precise-timer.js';
 import { ResourceProbe, type ResourceProbeOptions, type ResourceTotals } from './resource-probe.js';
 import { threadPlans } from './thread-plans.js';
@@ -44,16 +44,6 @@ export interface LoadProbe {
    */
   start(startedMs: number): void;
   stop(): ResourceTotals | Promise<ResourceTotals>;
-}
-
-/** The part of a `Worker` that a run needs. */
-export interface LoadThread {
-  postMessage(message: ToLoadThread): void;
-  on(event: 'message', listener: (message: FromLoadThread) => void): unknown;
-  once(event: 'error', listener: (error: Error) => void): unknown;
-  once(event: 'exit', listener: () => void): unknown;
-  /** Stops the load and closes its sessions. A thread that does not do so in time is terminated. */
-  terminate(): Promise<unknown>;
 }
 
 interface LoadThreadsEvents {

@@ -2,8 +2,7 @@
 // in advance.
 import { type MessagePort, Worker } from 'node:worker_threads';
 import { thrownAt } from '../../platform/thrown-at.js';
-import { closeMsMax, type LoadPlan, type ToLoadThread } from './load-plan.js';
-import type { LoadThread } from './load-threads.js';
+import { closeMsMax, type FromLoadThread, type LoadPlan, type ToLoadThread } from './load-plan.js';
 import type { TimerLine } from './precise-timer.js';
 import type { ServedLoad } from './serve-load.js';
 
@@ -13,6 +12,16 @@ import type { ServedLoad } from './serve-load.js';
  * more memory.
  */
 const youngGenerationMb = 12;
+
+/** The part of a `Worker` that a run needs. */
+export interface LoadThread {
+  postMessage(message: ToLoadThread): void;
+  on(event: 'message', listener: (message: FromLoadThread) => void): unknown;
+  once(event: 'error', listener: (error: Error) => void): unknown;
+  once(event: 'exit', listener: () => void): unknown;
+  /** Stops the load and closes its sessions. A thread that does not do so in time is terminated. */
+  terminate(): Promise<unknown>;
+}
 
 let spare: Worker | undefined;
 

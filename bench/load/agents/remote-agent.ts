@@ -8,7 +8,7 @@ import type { AgentReport } from '../../../results/schema.js';
 import type { Measurement } from '../../../results/tables.js';
 import { monotonicUs } from '../load-loop.js';
 import { type FromLoadThread, type LoadPlan, operationNumbers, type ToLoadThread } from '../load-plan.js';
-import type { LoadThread } from '../load-threads.js';
+import type { LoadThread } from '../load-worker.js';
 import type { ResourceTotals } from '../resource-probe.js';
 import { AgentWatch } from './agent-watch.js';
 import { Channel } from './channel.js';

@@ -2,8 +2,8 @@
 import { EventEmitter } from 'node:events';
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { FromLoadThread, LoadPlan } from '../load-plan.js';
-import { hostOf, type LoadHost, type LoadThread } from '../load-threads.js';
-import { dismiss, startWorker } from '../load-worker.js';
+import { hostOf, type LoadHost } from '../load-threads.js';
+import { dismiss, type LoadThread, startWorker } from '../load-worker.js';
 import type { TimerLine } from '../precise-timer.js';
 import type { PausedMessage, Slice, ToSharedThread } from './shared-thread.js';
 
