@@ -9,7 +9,7 @@ const outputMs = 100;
 
 parentPort!.once('message', (given: Pick<ServedLoad, 'plan' | 'line'>) => {
   useRoutes(given.plan.routes);
-  // The thread exits by itself, unless the driver has left a timer or a socket behind.
+  // A timer or a socket that the driver left open would keep the thread alive.
   parentPort!.once('close', () => setTimeout(() => process.exit(), outputMs).unref());
   return serveLoad({ ...given, ownsThread: true, port: parentPort!, abandon: () => process.exit() });
 });
