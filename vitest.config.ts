@@ -11,6 +11,7 @@ const endToEnd = [`${folders}/**/*.e2e.test.ts`];
 const simulation = ['server/testing/simulation/**/*.test.ts', 'server/coordinator/small-integers.test.ts'];
 
 const shared = {
+  tags: [{ name: 'slow', description: 'Statistical trials, large simulated clusters and chart rendering' }],
   setupFiles: ['./.ci/fixed-seed.ts', './.ci/kill-leftovers.ts'],
   // A larger young generation and less inlining (see platform/v8-flags.ts) save a third of the CPU time of simulations
   // and a tenth of that of unit tests.
