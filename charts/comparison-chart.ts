@@ -9,7 +9,7 @@ import {
   ratioShownMax,
 } from '../results/findings.js';
 import { counted, percent } from '../results/format.js';
-import { type StatisticName, statistics } from '../results/metrics.js';
+import { type StatisticName, statisticOf } from '../results/metrics.js';
 import { axisTicks, type ChartLayer, type PositionEncoding, textLayer } from './chart-layer.js';
 import { conclusionWarning } from './describe-run.js';
 import { fitText } from './font.js';
@@ -116,7 +116,7 @@ function effectsOf({ sides, noise, tolerance }: ComparisonRecord): Effect[] {
 function limitOf(metric: string, tolerance: number | null | undefined): number | undefined {
   const statistic = metric.split('.').at(-1) as StatisticName;
   if (tolerance == null || statistic === 'errors') return undefined;
-  return statistics[statistic]?.better === 'higher' ? -tolerance : tolerance;
+  return statisticOf(statistic).better === 'higher' ? -tolerance : tolerance;
 }
 
 /**

@@ -1,4 +1,5 @@
 // Number and text formatting shared by reports and charts.
+import { percentileShare } from './metrics.js';
 
 /**
  * Formats 1234567.8 as "1,234,568", 51.24 as "51.2" and 0.4 as "0.4". A non-zero rate is never shown as "0".
@@ -32,12 +33,12 @@ export const percentileShares = { p50: 0.5, p95: 0.95, p99: 0.99, p999: 0.999, p
 export type Percentile = keyof typeof percentileShares;
 
 /** Returns how many operations a percentile needs: 20 for p50, 1,000 for p99 and 10,000 for p999. */
-export function operationsNeeded(percentile: Percentile): number {
-  return Math.round(operationsBeyondMin / (1 - percentileShares[percentile]));
+export function operationsNeeded(percentile: `p${number}`): number {
+  return Math.round(operationsBeyondMin / (1 - percentileShare(percentile)!));
 }
 
 /** Whether there are enough operations to report the percentile. */
-export function isSupported(percentile: Percentile, operations: number): boolean {
+export function isSupported(percentile: `p${number}`, operations: number): boolean {
   return operations >= operationsNeeded(percentile);
 }
 

@@ -89,22 +89,36 @@ const table = {
 } as const satisfies Record<string, Statistic>;
 
 type Table = typeof table;
-export type StatisticName = keyof Table;
-export type LatencyName = {
-  [Name in StatisticName]: Table[Name]['group'] extends 'response-time' ? Name : never;
-}[StatisticName];
+/** A percentile needs no row. One without a row is named as it is written, such as `p90` or `p97.5`. */
+type AnyPercentile = `p${number}`;
+export type StatisticName = keyof Table | AnyPercentile;
+export type LatencyName =
+  | { [Name in keyof Table]: Table[Name]['group'] extends 'response-time' ? Name : never }[keyof Table]
+  | AnyPercentile;
 
-export const statistics: Readonly<Record<StatisticName, Statistic>> = table;
-export const statisticNames = Object.keys(table) as StatisticName[];
+export const statisticNames = Object.keys(table) as (keyof Table)[];
 
-export type SweepMetric = Extract<Table[StatisticName], { sweep: object }>['sweep']['name'];
+export function statisticOf(name: StatisticName): Statistic {
+  return (table as Partial<Record<string, Statistic>>)[name] ?? latency;
+}
+
+/**
+ * Returns 0.9 for `p90` and 0.999 for `p99.9` or `p999`. Returns undefined for any other statistic, and for
+ * `p0` and `p100`.
+ */
+export function percentileShare(statistic: string): number | undefined {
+  const digits = /^p(\d{1,2}(?:\.\d{1,6})?)$/.exec(statistic.replace(/^p99(?=\d)/, 'p99.'))?.[1];
+  return Number(`${digits}e-2`) || undefined;
+}
+
+export type SweepMetric = Extract<Table[keyof Table], { sweep: object }>['sweep']['name'];
 
 /** A statistic as a sweep shows it. `better` already allows for `isComplement`. */
 type SweepRow = SweepColumn & Pick<Statistic, 'unit' | 'better'> & { readonly statistic: StatisticName };
 
 export const sweepMetrics = Object.fromEntries(
   statisticNames.flatMap((statistic) => {
-    const { sweep, unit, better } = statistics[statistic];
+    const { sweep, unit, better } = statisticOf(statistic);
     if (sweep === undefined) return [];
     const opposite = better === 'higher' ? 'lower' : 'higher';
     return [[sweep.name, { ...sweep, statistic, unit, better: sweep.isComplement ? opposite : better }]];
@@ -112,5 +126,5 @@ export const sweepMetrics = Object.fromEntries(
 ) as Readonly<Record<SweepMetric, SweepRow>>;
 
 export function isLatency(statistic: StatisticName): statistic is LatencyName {
-  return statistics[statistic].group === 'response-time';
+  return statisticOf(statistic).group === 'response-time';
 }

@@ -69,6 +69,11 @@ const operationStatisticsSchema = z.object({
   inclusiveTimeMs: latencyStatisticsSchema.optional(),
   /** Like `inclusiveTimeMs`, but for service times. Operations that never started have no service time. */
   inclusiveServiceTimeMs: latencyStatisticsSchema.optional(),
+  /**
+   * The source of percentiles that have no field, encoded as in histograms.hlog. Each list has the successful, the
+   * unanswered and the failed operations, without empty histograms. `service` is omitted if it equals `response`.
+   */
+  histograms: z.object({ response: z.array(z.string()), service: z.array(z.string()).optional() }).optional(),
 });
 export type OperationStatistics = z.infer<typeof operationStatisticsSchema>;
 

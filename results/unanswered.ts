@@ -1,6 +1,7 @@
 // Accounts for operations that timed out, were dropped or never started. Latency tables show successful
 // operations only, so reports add a note when there are enough unanswered operations to affect a percentile.
-import { counted, type Percentile, percent, percentileShares } from './format.js';
+import { counted, percent } from './format.js';
+import { percentileShare } from './metrics.js';
 import type { OperationStatistics, Results } from './schema.js';
 
 type Time = 'response' | 'service';
@@ -24,9 +25,10 @@ export function isLowerBound(
 ): boolean {
   const unanswered = unansweredCount(statistics, time);
   if (unanswered === 0) return false;
-  if (!Object.hasOwn(percentileShares, statistic)) return statistic === 'max';
+  const share = percentileShare(statistic);
+  if (share === undefined) return statistic === 'max';
   // The epsilon keeps 0.99 * 100 from rounding up to rank 100.
-  const rank = Math.ceil(percentileShares[statistic as Percentile] * (statistics.ok + unanswered) - 1e-9);
+  const rank = Math.ceil(share * (statistics.ok + unanswered) - 1e-9);
   return rank > statistics.ok;
 }
 

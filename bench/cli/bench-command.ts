@@ -1,8 +1,7 @@
 // Registers the subcommands of `rkv bench`. Each is imported on demand, which keeps startup fast.
 import type { CommandModule } from 'yargs';
 
-// The commands have different argument types, so they need a cast to a common type.
-const subcommands = {
+const loaderTable = {
   run: async () => (await import('./run-command.js')).runCommand,
   from: async () => (await import('./from/from-command.js')).fromCommand,
   sweep: async () => (await import('../experiments/sweep/sweep-command.js')).sweepCommand,
@@ -17,7 +16,11 @@ const subcommands = {
   check: async () => (await import('./check-command.js')).checkCommand,
   list: async () => (await import('./list-command.js')).listCommand,
   drivers: async () => (await import('./list-command.js')).driversCommand,
-} as unknown as Readonly<Record<string, () => Promise<CommandModule>>>;
+};
+export type BenchCommandName = keyof typeof loaderTable;
+
+// The commands have different argument types, so they need a cast to a common type.
+const subcommands = loaderTable as unknown as Readonly<Record<string, () => Promise<CommandModule>>>;
 
 /** Loads `rkv bench` with the named subcommand. Without a known name, it loads all of them for help and suggestions. */
 export async function loadBenchCommand(name = ''): Promise<CommandModule> {

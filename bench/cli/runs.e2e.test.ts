@@ -17,7 +17,7 @@ test('a named run is listed, shown as Markdown, and starts a history', async () 
     expect(markdown.stdout).toMatch(/^### `nightly`: [\d,]+ ops\/s, p99 /);
     const history = await runRkv(['bench', 'history', '--metric', 'rate', '--chart', 'h.png'], folder);
     expect(history.stdout).toMatch(/^rate of nightly, 1 run\n/);
-    const missing = await runRkv(['bench', 'runs', '--results', join(folder, 'none'), '--metric', 'p98']);
-    expect([missing.code, missing.stderr]).toEqual([3, expect.stringContaining('unknown metric "p98"')]);
+    const missing = await runRkv(['bench', 'runs', '--results', join(folder, 'none'), '--metric', 'q98']);
+    expect([missing.code, missing.stderr]).toEqual([3, expect.stringContaining('unknown metric "q98"')]);
   });
 });

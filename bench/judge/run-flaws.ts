@@ -2,9 +2,9 @@
 // command's limits. This is the only place that reads the text of a verdict, for results that have no codes.
 
 import type { Flaw, FlawEffect } from '../../results/flaws.js';
-import { counted, oneLine, percent, percentileShares } from '../../results/format.js';
+import { counted, oneLine, percent } from '../../results/format.js';
 import { isPartOf, scopeOf, statisticsOf } from '../../results/metric-scope.js';
-import { isLatency } from '../../results/metrics.js';
+import { isLatency, percentileShare } from '../../results/metrics.js';
 import type { OperationStatistics, Results } from '../../results/schema.js';
 import { isLowerBound } from '../../results/unanswered.js';
 import {
@@ -142,7 +142,7 @@ function sampleFlaws(results: Results, limits: Limits, metric: Metric): Flaw[] {
         effects: [effect([groupOf(metric)], 'too-low')],
       }),
     );
-  const quantile = (percentileShares as Partial<Record<string, number>>)[statistic];
+  const quantile = percentileShare(statistic);
   const needed = quantile === undefined ? 0 : Math.round(limits.samplesBeyondMin / (1 - quantile));
   const count = sampleCount(results, metric);
   if (count < needed)

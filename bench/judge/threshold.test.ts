@@ -1,8 +1,11 @@
 // Thresholds over operations that got no response. The oracle is the nearest-rank percentile of all requested operations.
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sampleResults } from '../../charts/testing/samples.js';
 import type { Results } from '../../results/schema.js';
 import { unansweredNotes } from '../../results/unanswered.js';
+import type { Delivery } from '../../results/delivery.js';
+import { syntheticStatistics } from '../experiments/compare/testing/synthetic-runs.js';
 import type { WindowReport } from '../load/load-plan.js';
 import { RunTotals } from '../run/run-totals.js';
 import { LatencyHistogram } from '../statistics/latency-histogram.js';
@@ -59,6 +62,11 @@ test.each<[Load, string, string]>([
   [{ errors: [50, 1500] }, 'p99 < 1s', 'failed'],
   [{ errors: [50, 0.001] }, 'p99 < 1s', 'inconclusive'],
   [{}, 'p9999 < 1s', 'inconclusive'],
+  [{}, 'p99.95 < 1s', 'inconclusive'],
+  [{ timeouts: 111 }, 'p90 < 1s', 'passed'],
+  [{ timeouts: 112 }, 'p90 < 3s', 'inconclusive'],
+  [{ dropped: 112 }, 'service.p90 < 1s', 'passed'],
+  [{ errors: [200, 1500] }, 'p90 < 1s', 'failed'],
 ])('%o: %s is %s', (load, text, outcome) => {
   expect(check(load, text)).toMatchObject({ outcome, passed: outcome === 'passed' });
 });
@@ -69,6 +77,41 @@ test('unanswered operations raise the rank of a percentile, and fast errors do n
     value: 0.5,
     passed: true,
   });
+});
+
+test('any percentile is the latency of its nearest rank', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 999 }), fc.nat(1), fc.nat(50), (permille, hasTimeouts, errors) => {
+      const timeouts = 200 * hasTimeouts;
+      const rank = Math.ceil((permille * (1000 + timeouts)) / 1000);
+      const { value } = check({ timeouts, errors: [errors, 0.001] }, `p${permille / 10} < 1s`);
+      expect(value).toBe(rank > 1000 ? 2000 : rank / 1000);
+    }),
+  );
+});
+
+test.each([
+  [undefined, 'did not record p90'],
+  [{ response: ['AAAA'] }, 'damaged'],
+])('a percentile is inconclusive with the histograms %o', (histograms, reason) => {
+  const results = resultsOf({});
+  results.total.histograms = histograms;
+  expect(withThresholds(results, [parseThreshold('p90 < 1s') as Threshold]).thresholds).toMatchObject([
+    { outcome: 'inconclusive', measured: expect.stringContaining(reason) },
+  ]);
+});
+
+test.each([
+  ['p50 < 200ms', 'failed', '400 ms (readers.deliver)'],
+  ['p50 < 500ms', 'passed', '400 ms (the worst of requests and deliveries)'],
+  ['get.p50 < 200ms', 'passed', '500 µs'],
+  ['service.p50 < 200ms', 'passed', '500 µs (requests only, not deliveries)'],
+  ['rate > 10', 'passed', '1,000 ops/s (requests only, not deliveries)'],
+])('with slow deliveries, %s is %s', (text, outcome, measured) => {
+  const results = resultsOf({});
+  results.operations['readers.deliver'] = syntheticStatistics({ p50: 400, p99: 400 });
+  results.deliveries = [{ group: 'readers', counts: { sent: 1000 } } as Delivery];
+  expect(withThresholds(results, [parseThreshold(text) as Threshold]).thresholds).toMatchObject([{ outcome, measured }]);
 });
 
 test('the report says which printed percentiles are understated', () => {

@@ -2,7 +2,7 @@
 // its metric, on a store that was serving the requested load.
 
 import { parseDurationMs, readNumber, readRate } from '../../platform/numbers.js';
-import type { CheckOutcome } from '../../results/checks.js';
+import { type CheckOutcome, combineOutcomes } from '../../results/checks.js';
 import type { Flaw } from '../../results/flaws.js';
 import { counted } from '../../results/format.js';
 import { scopeOf, statisticsOf } from '../../results/metric-scope.js';
@@ -10,6 +10,8 @@ import type { MetricUnit } from '../../results/metrics.js';
 import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
 import { isLowerBound, unansweredCount } from '../../results/unanswered.js';
 import {
+  deliveryMetrics,
+  omitsDeliveries,
   doubtsAbout,
   formatMetric,
   isHigherBetter,
@@ -85,13 +87,35 @@ export function withThresholds(results: Results, thresholds: readonly Threshold[
   return { ...results, thresholds: thresholds.map((one) => checkThreshold(results, one, thresholds)) };
 }
 
-/** `others` are the run's other thresholds. A bound on `errors` among them states how many errors are acceptable. */
+/**
+ * `others` are the run's other thresholds. A bound on `errors` among them states how many errors are acceptable.
+ * A response time without a prefix must hold for the requests and for each group's deliveries, and the worst is reported.
+ */
 export function checkThreshold(
   results: Results,
   threshold: Threshold,
   others: readonly Threshold[] = [],
   given: Limits = limits.threshold,
 ): ThresholdOutcome {
+  if (!omitsDeliveries(results, threshold.metric)) return checkPart(results, threshold, others, given);
+  const parts = partsOf(results, threshold).map((part) => ({
+    ...checkPart(results, part, others, given),
+    scope: part.metric.operation ?? 'requests',
+  }));
+  const outcome = combineOutcomes(parts.map((part) => part.outcome!));
+  const sign = threshold.comparison.startsWith('<') ? 1 : -1;
+  const { scope, ...worst } = parts
+    .filter((part) => part.outcome === outcome)
+    .sort((a, b) => sign * ((b.value ?? 0) - (a.value ?? 0)))[0]!;
+  const covered = parts.length === 1 ? 'requests only, not deliveries' : outcome === 'passed' ? 'the worst of requests and deliveries' : scope;
+  return { ...worst, measured: outcome === 'inconclusive' ? `${scope}: ${worst.measured}` : `${worst.measured} (${covered})` };
+}
+
+function partsOf(results: Results, threshold: Threshold): Threshold[] {
+  return [threshold, ...deliveryMetrics(results, threshold.metric).map((metric) => ({ ...threshold, metric }))];
+}
+
+function checkPart(results: Results, threshold: Threshold, others: readonly Threshold[], given: Limits): ThresholdOutcome {
   const { metric, text } = threshold;
   const value = metricValue(results, metric);
   const result = (outcome: CheckOutcome, measured: string): ThresholdOutcome => ({
@@ -112,7 +136,7 @@ export function checkThreshold(
       ok + failed === 0 ? 'no operation ran' : `the run did not measure ${metric.name}`,
     );
   const measured = describeValue(results, statistics, metric, value);
-  const [flaw] = thresholdBlockers(results, threshold, given).filter(
+  const [flaw] = partBlockers(results, threshold, given).filter(
     (one) => !areErrorsAccepted(results, one, threshold, others),
   );
   if (flaw === undefined) return result(isWithin(value, threshold) ? 'passed' : 'failed', measured);
@@ -121,6 +145,10 @@ export function checkThreshold(
 
 /** Returns the flaws that could have put the metric on the side of the bound where it was measured. */
 export function thresholdBlockers(results: Results, threshold: Threshold, given: Limits): Flaw[] {
+  return partsOf(results, threshold).flatMap((part) => partBlockers(results, part, given));
+}
+
+function partBlockers(results: Results, threshold: Threshold, given: Limits): Flaw[] {
   const { metric, comparison, bound } = threshold;
   const value = metricValue(results, metric);
   if (typeof value !== 'number') return [];

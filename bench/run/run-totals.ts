@@ -3,6 +3,7 @@
 import type { ErrorCount, OperationStatistics } from '../../results/schema.js';
 import { failureClasses, type LatencyTime, type PercentileRow } from '../../results/tables.js';
 import type { WindowReport } from '../load/load-plan.js';
+import { encodeHistogram } from '../report/files/histogram-encoding.js';
 import { inclusiveLatencies, LatencyHistogram, latencyStatistics } from '../statistics/index.js';
 import { percentileSpectrum } from '../statistics/percentile-spectrum.js';
 import { add, type CollectedOperation } from './collected-window.js';
@@ -176,8 +177,8 @@ function inclusiveTimes(
   { latencies, failures, dropped, failed }: OperationTotals,
   service: LatencyHistogram,
   { unstarted, timeoutMs }: MeasuredPhase,
-): Pick<OperationStatistics, 'unstarted' | 'inclusiveTimeMs' | 'inclusiveServiceTimeMs'> {
-  if (failed + dropped + unstarted === 0) return {};
+): Pick<OperationStatistics, 'unstarted' | 'inclusiveTimeMs' | 'inclusiveServiceTimeMs' | 'histograms'> {
+  if (failed + dropped + unstarted === 0) return { histograms: storedHistograms([latencies], [service]) };
   const unanswered = new LatencyHistogram();
   const errors = new LatencyHistogram();
   failures.forEach((times, index) => {
@@ -199,7 +200,15 @@ function inclusiveTimes(
     ...(unstarted > 0 && { unstarted }),
     ...(response && { inclusiveTimeMs: response }),
     ...(served && { inclusiveServiceTimeMs: served }),
+    histograms: storedHistograms([latencies, unanswered, errors], [service, timedOut]),
   };
+}
+
+function storedHistograms(
+  ...times: [response: LatencyHistogram[], service: LatencyHistogram[]]
+): OperationStatistics['histograms'] {
+  const [response = [], service = []] = times.map((all) => all.filter(({ count }) => count > 0).map(encodeHistogram));
+  return service.join() === response.join() ? { response } : { response, service };
 }
 
 function emptyTotals(name: string): OperationTotals {

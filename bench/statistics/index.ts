@@ -4,8 +4,6 @@ export { addSuccesses, FineCounts, FineSeries, fineSliceMs } from './fine-series
 export { inclusiveLatencies } from './inclusive-latencies.js';
 export {
   LatencyHistogram,
-  type LatencyQuantile,
-  latencyQuantiles,
   latencyRow,
   latencyStatistics,
 } from './latency-histogram.js';

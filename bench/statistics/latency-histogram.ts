@@ -7,7 +7,7 @@
 // few hundred non-empty counters instead of the whole array.
 
 import assert from 'node:assert/strict';
-import { percentileShares } from '../../results/format.js';
+import { type Percentile, percentileShares } from '../../results/format.js';
 import { StepCounter } from '../../results/latency-steps.js';
 import type { LatencyStatistics } from '../../results/schema.js';
 import type { LatencyRow } from '../../results/tables.js';
@@ -211,19 +211,14 @@ export function lowestOf(index: number): number {
  */
 function rankOf(percentile: number, count: number): number {
   const rank = (percentile / 100) * count;
-  return Math.max(1, Math.ceil(rank - Number.EPSILON * 2 ** Math.floor(Math.log2(rank))));
+  return Math.max(1, Math.ceil(rank * (1 - 4 * Number.EPSILON)));
 }
-
-/** The quantiles that results.json reports. */
-export const latencyQuantiles: Readonly<Record<LatencyQuantile, number>> = percentileShares;
-
-export type LatencyQuantile = Extract<keyof LatencyStatistics, `p${string}`>;
 
 /** Returns the statistics in milliseconds, or null if there are no samples. */
 export function latencyStatistics(histogram: LatencyHistogram): LatencyStatistics | null {
   if (histogram.count === 0) return null;
-  const latencies = histogram.percentilesUs(Object.values(latencyQuantiles).map((share) => 100 * share));
-  const quantiles = Object.keys(latencyQuantiles).map((name, i) => [
+  const latencies = histogram.percentilesUs(Object.values(percentileShares).map((share) => 100 * share));
+  const quantiles = Object.keys(percentileShares).map((name, i) => [
     name,
     Math.min(Math.max(latencies[i]!, histogram.minUs), histogram.maxUs) / 1000,
   ]);
@@ -231,7 +226,7 @@ export function latencyStatistics(histogram: LatencyHistogram): LatencyStatistic
     count: histogram.count,
     min: histogram.minUs / 1000,
     mean: histogram.meanUs / 1000,
-    ...(Object.fromEntries(quantiles) as Record<LatencyQuantile, number>),
+    ...(Object.fromEntries(quantiles) as Record<Percentile, number>),
     max: histogram.maxUs / 1000,
   };
 }

@@ -10,13 +10,14 @@ import {
   type MetricUnit,
   type StatisticName,
   statisticNames,
-  statistics as table,
+  statisticOf,
+  percentileShare,
 } from '../../results/metrics.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
 import { formatBytes, formatLatencyMs } from '../../results/text/formats.js';
 import { isLowerBound } from '../../results/unanswered.js';
 import { outageOf, type Reading, slowestRecoveryOf } from './failover-metrics.js';
-import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
+import { storedPercentileMs } from './stored-percentile.js';
 
 export interface Metric {
   /** The canonical name, such as `get.p99`. */
@@ -59,24 +60,33 @@ const readers: Readonly<Record<Exclude<StatisticName, LatencyName>, Reader>> = {
   recovery: (_, results) => slowestRecoveryOf(results),
 };
 
-/** `[operation.][response.|service.]statistic`; p999 may also be written p99.9. */
+const namedStatistics = statisticNames.filter((name) => percentileShare(name) === undefined);
+
+/** `[operation.][response.|service.]statistic` */
 const metricPattern = new RegExp(
-  `^(?:(?!(?:response|service)\\.)(.+?)\\.)?(?:(response|service)\\.)?(${statisticNames
-    .map((name) => name.replace(/^(p\d\d)(\d+)$/, '$1\\.?$2'))
-    .join('|')})$`,
+  `^(?:(?!(?:response|service)\\.)(.+?)\\.)?(?:(response|service)\\.)?(${namedStatistics.join('|')}|p\\d+(?:\\.\\d+)?)$`,
 );
+
+/** Gives all spellings of a percentile one name. Returns undefined for an impossible percentile. */
+function canonicalName(written: string): StatisticName | undefined {
+  const share = percentileShare(written);
+  if (share === undefined) return namedStatistics.find((name) => name === written);
+  return statisticNames.find((name) => percentileShare(name) === share) ?? `p${Number((100 * share).toFixed(6))}`;
+}
 
 /** Parses a metric name. Returns an error message if it is invalid. */
 export function parseMetric(text: string): Metric | string {
   const match = metricPattern.exec(text.trim());
   if (match === null)
-    return `unknown metric "${text}"; write for example p99 for all operations, get.p99 or get.service.p99 for one. Statistics: ${statisticNames.join(', ')}`;
+    return `unknown metric "${text}"; write for example p99 for all operations, get.p99 or get.service.p99 for one. Statistics: ${namedStatistics.join(', ')}, and any percentile`;
   const operation = match[1] ?? null;
   const time = match[2] === 'service' ? 'service' : 'response';
-  const statistic = match[3]!.replace('.', '') as StatisticName;
+  const statistic = canonicalName(match[3]!);
+  if (statistic === undefined)
+    return `"${text}": a percentile is above 0 and below 100, with at most six decimals; write for example p90, p97.5, min or max`;
   if (match[2] !== undefined && !isLatency(statistic))
     return `"${text}": ${statistic} has no ${match[2]} time; write ${operation === null ? '' : `${operation}.`}${statistic}`;
-  if (operation !== null && table[statistic].isOfRun)
+  if (operation !== null && statisticOf(statistic).isOfRun)
     return `"${text}": ${statistic} is measured only for all operations together; write ${statistic}`;
   const parts = [operation, time === 'service' ? 'service' : null, statistic];
   return { name: parts.filter((part) => part !== null).join('.'), operation, time, statistic };
@@ -102,12 +112,38 @@ function read(results: Results, metric: Metric): ReturnType<Reader> {
   const statistics = statisticsOf(results, operation);
   if (statistics === undefined) return scopeProblem(results, operation!);
   if (!isLatency(statistic)) return readers[statistic](statistics, results, operation);
-  const value = latenciesOf(statistics, time)?.[statistic];
-  if (!isLowerBound(statistics, metric)) return value;
+  const value = latencyOf(statistics, time, statistic);
+  if (typeof value === 'string' || !isLowerBound(statistics, metric)) return value;
   // Results from version 0.1 lack the latencies that include failed operations, but they do record how long
   // the timeouts took.
   const timeoutMs = time === 'response' ? statistics.failedTimeMs?.timeout?.min : undefined;
   return timeoutMs === undefined ? value : Math.max(value ?? 0, timeoutMs);
+}
+
+function latencyOf(
+  statistics: OperationStatistics,
+  time: Metric['time'],
+  statistic: LatencyName,
+): number | string | undefined {
+  const latencies = latenciesOf(statistics, time);
+  if (latencies === null) return undefined;
+  if (statistic in latencies) return latencies[statistic as keyof LatencyStatistics];
+  const { histograms } = statistics;
+  if (histograms === undefined)
+    return `an earlier version of rkv did not record ${statistic}; use p50, p95, p99, p99.9 or p99.99, or measure again`;
+  const ms = storedPercentileMs(histograms[time] ?? histograms.response, percentileShare(statistic)!);
+  if (ms === undefined) return 'a histogram in results.json is damaged; measure again';
+  return Math.min(Math.max(ms, latencies.min), latencies.max);
+}
+
+/** Returns a latency of the successful operations alone, which is what histograms.hlog and the tables describe. */
+export function successfulLatency(
+  { inclusiveTimeMs: _, inclusiveServiceTimeMs: __, histograms, ...statistics }: OperationStatistics,
+  time: Metric['time'],
+  statistic: LatencyName,
+): number | string | undefined {
+  const successes = histograms && { response: (histograms[time] ?? histograms.response).slice(0, 1) };
+  return latencyOf({ ...statistics, histograms: successes }, time, statistic);
 }
 
 /** Includes operations that got no response, so that giving up on an operation never improves a latency. */
@@ -125,25 +161,41 @@ export function sampleCount(results: Results, { operation, time }: Metric): numb
 
 /** Returns the sample count if it is too small to support the percentile, and otherwise undefined. */
 export function tooFewOperations(results: Results, metric: Metric): number | undefined {
-  if (!(metric.statistic in latencyQuantiles)) return undefined;
+  if (percentileShare(metric.statistic) === undefined) return undefined;
   const count = sampleCount(results, metric);
-  return isSupported(metric.statistic as LatencyQuantile, count) ? undefined : count;
+  return isSupported(metric.statistic as `p${number}`, count) ? undefined : count;
 }
 
 export function wholeRunMetric(statistic: StatisticName): Metric {
   return { name: statistic, operation: null, time: 'response', statistic };
 }
 
+/**
+ * Whether the run has deliveries that the metric's value leaves out. The totals count only requests, because one
+ * message can have any number of deliveries.
+ */
+export function omitsDeliveries({ deliveries = [] }: Results, { operation, statistic }: Metric): boolean {
+  return deliveries.length > 0 && operation === null && (statistic === 'rate' || isLatency(statistic));
+}
+
+/** For a response time without a prefix, returns the same metric of each group that had messages to consume. */
+export function deliveryMetrics(results: Results, metric: Metric): Metric[] {
+  if (!omitsDeliveries(results, metric) || groupOf(metric) !== 'response-time') return [];
+  return results
+    .deliveries!.filter(({ counts }) => counts?.sent !== 0)
+    .map(({ group }) => ({ ...metric, name: `${group}.deliver.${metric.name}`, operation: `${group}.deliver` }));
+}
+
 export function groupOf({ statistic, time }: Metric): MetricGroup {
-  return time === 'service' ? 'service-time' : table[statistic].group;
+  return time === 'service' ? 'service-time' : statisticOf(statistic).group;
 }
 
 export function unitOf(statistic: StatisticName): MetricUnit {
-  return table[statistic].unit;
+  return statisticOf(statistic).unit;
 }
 
 export function isHigherBetter({ statistic }: Metric): boolean {
-  return table[statistic].better === 'higher';
+  return statisticOf(statistic).better === 'higher';
 }
 
 /** Faults are measured in steps of 100 ms, so shorter times cannot be told from zero. */
@@ -151,7 +203,7 @@ const failoverSecondsMin = 0.05;
 
 /** Prepares a value for a ratio. A failover without an outage is a result, and needs a logarithm like any other. */
 export function comparableValue(value: number, { statistic }: Metric): number {
-  return table[statistic].group === 'failover' ? Math.max(value, failoverSecondsMin) : value;
+  return statisticOf(statistic).group === 'failover' ? Math.max(value, failoverSecondsMin) : value;
 }
 
 /** Formats a value with its unit. */

@@ -18,6 +18,7 @@ import {
   mean,
   metricValue,
 } from '../../statistics/index.js';
+import { successfulLatency } from '../../statistics/metric.js';
 import { unbounded } from '../../statistics/significance.js';
 import {
   type ComparisonRules,
@@ -99,7 +100,7 @@ function matchesHistograms(results: Results, metric: Metric): boolean {
   if (!isLatency(statistic)) return true;
   const own = statisticsOf(results, operation);
   if (own === undefined || isLowerBound(own, metric)) return false;
-  const successful = (time === 'service' ? own.serviceTimeMs : own.responseTimeMs)?.[statistic];
+  const successful = successfulLatency(own, time, statistic);
   return Math.abs(Number(metricValue(results, metric)) / Number(successful) - 1) < 0.01;
 }
 

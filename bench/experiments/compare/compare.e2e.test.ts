@@ -95,7 +95,7 @@ test('reports all invalid arguments at once', async () => {
       'compare',
       folder,
       '--metric',
-      'p98',
+      'q98',
       '--pairs',
       'x',
       '--confidence',
@@ -106,7 +106,7 @@ test('reports all invalid arguments at once', async () => {
     expect(one.code).toBe(3);
     for (const part of [
       'expected at least two runs or configurations',
-      'unknown metric "p98"',
+      'unknown metric "q98"',
       '"5" is not a percentage',
       '"x" is not a whole number',
       '"7" is not a number from 0.5',

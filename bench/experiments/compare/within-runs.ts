@@ -1,10 +1,9 @@
 // Estimates an interval for the difference between two single runs from the variation within each. It does
 // not account for run-to-run variation.
 
+import { percentileShare } from '../../../results/metrics.js';
 import {
   type Interval,
-  type LatencyQuantile,
-  latencyQuantiles,
   type Metric,
 } from '../../statistics/index.js';
 import { Xoshiro128 } from '../../statistics/random/index.js';
@@ -26,7 +25,7 @@ export function withinRunsInterval(
   confidence: number,
 ): Interval {
   const isKnown =
-    metric.statistic === 'rate' || metric.statistic === 'mean' || metric.statistic in latencyQuantiles;
+    metric.statistic === 'rate' || metric.statistic === 'mean' || percentileShare(metric.statistic) !== undefined;
   if (!isKnown || Math.min(a.length, b.length) < windowsMin) return unbounded;
   const [left, right] = [resampler(a, metric, 1), resampler(b, metric, 2)];
   const ratios = Array.from({ length: resamples }, () => Math.log(right()) - Math.log(left()));
@@ -69,7 +68,7 @@ function statisticOf(
     sums.reduce((sum, window, index) => sum + times[index]! * window[part], 0);
   if (statistic === 'rate') return (times) => sumOf(times, 'count') / sumOf(times, 'seconds');
   if (statistic === 'mean') return (times) => sumOf(times, 'total') / sumOf(times, 'count');
-  const quantileOf = quantiles(windows, latencyQuantiles[statistic as LatencyQuantile]);
+  const quantileOf = quantiles(windows, percentileShare(statistic)!);
   return (times) => quantileOf(times, sumOf(times, 'count'));
 }
 

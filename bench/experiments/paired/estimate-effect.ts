@@ -1,5 +1,5 @@
 // Turns the pairs measured so far into the effect of one side on one metric, without side effects.
-import { isLatency, statistics } from '../../../results/metrics.js';
+import { isLatency, statisticOf } from '../../../results/metrics.js';
 import type { Results } from '../../../results/schema.js';
 import { type Interval, isHigherBetter, type Metric, mean, metricValue } from '../../statistics/index.js';
 import { sequenceP } from '../../statistics/paired/confidence-sequence.js';
@@ -85,7 +85,7 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
 /** Returns a metric in the run's short slices, or in the whole run if only that has it, or else NaN. */
 export function sliceValue({ short, results }: SlicedRun, metric: Metric): number {
   return (
-    valueIn(short, metric) || (statistics[metric.statistic].isOfRun ? valueIn(results, metric) : Number.NaN)
+    valueIn(short, metric) || (statisticOf(metric.statistic).isOfRun ? valueIn(results, metric) : Number.NaN)
   );
 }
 

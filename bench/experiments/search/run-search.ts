@@ -2,6 +2,7 @@
 // can be resumed.
 
 import type { Conclusion } from '../../../results/checks.js';
+import { percentileShare } from '../../../results/metrics.js';
 import type { Results } from '../../../results/schema.js';
 import type { Threshold } from '../../judge/threshold.js';
 import { type Capacity, capacityOf } from './capacity.js';
@@ -106,10 +107,7 @@ interface TrialLoad {
  * the p99 of one second is a single operation.
  */
 export function trialMs({ durationMs, rate, thresholds, boundBefore }: TrialLoad): number {
-  const shares = thresholds.map(({ metric: { statistic } }) => {
-    const digits = /^p(\d+)$/.exec(statistic)?.[1];
-    return digits === undefined ? 0 : Number(`0.${digits}`);
-  });
+  const shares = thresholds.map(({ metric }) => percentileShare(metric.statistic) ?? 0);
   const neededMs = ((beyondMin / (1 - Math.max(0, ...shares))) * 1000) / rate;
   const longerMs = Math.max(durationMs * 2 ** boundBefore, Math.ceil(neededMs));
   return Math.max(durationMs, Math.min(longerMs, lengthenedMsMax));
