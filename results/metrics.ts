@@ -83,6 +83,8 @@ const table = {
       file: 'memory_per_key',
     },
   },
+  store_rss_bytes: { unit: 'bytes', better: 'lower', group: 'store-size', isOfRun: true },
+  client_cpu_us_per_op: { unit: 'us/op', better: 'lower', group: 'store-cpu', isOfRun: true },
   outage: failover,
   full_outage: failover,
   recovery: failover,

@@ -2,9 +2,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sampleResults } from '../../charts/testing/samples.js';
+import type { Delivery } from '../../results/delivery.js';
 import type { Results } from '../../results/schema.js';
 import { unansweredNotes } from '../../results/unanswered.js';
-import type { Delivery } from '../../results/delivery.js';
 import { syntheticStatistics } from '../experiments/compare/testing/synthetic-runs.js';
 import type { WindowReport } from '../load/load-plan.js';
 import { RunTotals } from '../run/run-totals.js';
@@ -111,7 +111,9 @@ test.each([
   const results = resultsOf({});
   results.operations['readers.deliver'] = syntheticStatistics({ p50: 400, p99: 400 });
   results.deliveries = [{ group: 'readers', counts: { sent: 1000 } } as Delivery];
-  expect(withThresholds(results, [parseThreshold(text) as Threshold]).thresholds).toMatchObject([{ outcome, measured }]);
+  expect(withThresholds(results, [parseThreshold(text) as Threshold]).thresholds).toMatchObject([
+    { outcome, measured },
+  ]);
 });
 
 test('the report says which printed percentiles are understated', () => {

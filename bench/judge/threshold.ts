@@ -11,12 +11,12 @@ import type { OperationStatistics, Results, ThresholdOutcome } from '../../resul
 import { isLowerBound, unansweredCount } from '../../results/unanswered.js';
 import {
   deliveryMetrics,
-  omitsDeliveries,
   doubtsAbout,
   formatMetric,
   isHigherBetter,
   type Metric,
   metricValue,
+  omitsDeliveries,
   parseMetric,
   tooFewOperations,
   unitOf,
@@ -60,7 +60,7 @@ const bounds = {
       return typeof ms === 'number' ? Number((ms * 1000).toPrecision(15)) : ms;
     },
   },
-  bytes: { units: 'B, kB, KiB', read: readNumber },
+  bytes: { units: 'B, kB, KiB, MB, MiB, GB', read: readNumber },
   'bytes/s': { units: 'B/s, kB/s, MB/s, MiB/s, GB/s', read: readRate },
 } satisfies Record<MetricUnit, { units: string; read(text: string): number | string | undefined }>;
 
@@ -107,15 +107,31 @@ export function checkThreshold(
   const { scope, ...worst } = parts
     .filter((part) => part.outcome === outcome)
     .sort((a, b) => sign * ((b.value ?? 0) - (a.value ?? 0)))[0]!;
-  const covered = parts.length === 1 ? 'requests only, not deliveries' : outcome === 'passed' ? 'the worst of requests and deliveries' : scope;
-  return { ...worst, measured: outcome === 'inconclusive' ? `${scope}: ${worst.measured}` : `${worst.measured} (${covered})` };
+  const covered =
+    parts.length === 1
+      ? 'requests only, not deliveries'
+      : outcome === 'passed'
+        ? 'the worst of requests and deliveries'
+        : scope;
+  return {
+    ...worst,
+    measured: outcome === 'inconclusive' ? `${scope}: ${worst.measured}` : `${worst.measured} (${covered})`,
+  };
 }
 
 function partsOf(results: Results, threshold: Threshold): Threshold[] {
-  return [threshold, ...deliveryMetrics(results, threshold.metric).map((metric) => ({ ...threshold, metric }))];
+  return [
+    threshold,
+    ...deliveryMetrics(results, threshold.metric).map((metric) => ({ ...threshold, metric })),
+  ];
 }
 
-function checkPart(results: Results, threshold: Threshold, others: readonly Threshold[], given: Limits): ThresholdOutcome {
+function checkPart(
+  results: Results,
+  threshold: Threshold,
+  others: readonly Threshold[],
+  given: Limits,
+): ThresholdOutcome {
   const { metric, text } = threshold;
   const value = metricValue(results, metric);
   const result = (outcome: CheckOutcome, measured: string): ThresholdOutcome => ({

@@ -207,7 +207,9 @@ function inclusiveTimes(
 function storedHistograms(
   ...times: [response: LatencyHistogram[], service: LatencyHistogram[]]
 ): OperationStatistics['histograms'] {
-  const [response = [], service = []] = times.map((all) => all.filter(({ count }) => count > 0).map(encodeHistogram));
+  const [response = [], service = []] = times.map((all) =>
+    all.filter(({ count }) => count > 0).map(encodeHistogram),
+  );
   return service.join() === response.join() ? { response } : { response, service };
 }
 

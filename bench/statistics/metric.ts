@@ -8,10 +8,10 @@ import {
   isLatency,
   type LatencyName,
   type MetricUnit,
+  percentileShare,
   type StatisticName,
   statisticNames,
   statisticOf,
-  percentileShare,
 } from '../../results/metrics.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
 import { formatBytes, formatLatencyMs } from '../../results/text/formats.js';
@@ -55,6 +55,11 @@ const readers: Readonly<Record<Exclude<StatisticName, LatencyName>, Reader>> = {
     const { dataBytes = 0, freshDataBytes = Number.POSITIVE_INFINITY, keys = 0 } = store?.totals ?? {};
     return dataBytes > freshDataBytes ? ratioOf(dataBytes - freshDataBytes, keys) : undefined;
   },
+  store_rss_bytes: (_, { store }) => store?.totals?.rssBytes,
+  client_cpu_us_per_op: (_, { generator }) =>
+    generator.pacing === 'busy-poll'
+      ? 'the load generator busy-polled; use --no-busy-poll'
+      : generator.cpuUsPerOp || undefined,
   outage: (_, results) => outageOf(results, 'seconds'),
   full_outage: (_, results) => outageOf(results, 'fullSeconds'),
   recovery: (_, results) => slowestRecoveryOf(results),
@@ -71,7 +76,9 @@ const metricPattern = new RegExp(
 function canonicalName(written: string): StatisticName | undefined {
   const share = percentileShare(written);
   if (share === undefined) return namedStatistics.find((name) => name === written);
-  return statisticNames.find((name) => percentileShare(name) === share) ?? `p${Number((100 * share).toFixed(6))}`;
+  return (
+    statisticNames.find((name) => percentileShare(name) === share) ?? `p${Number((100 * share).toFixed(6))}`
+  );
 }
 
 /** Parses a metric name. Returns an error message if it is invalid. */
@@ -183,7 +190,11 @@ export function deliveryMetrics(results: Results, metric: Metric): Metric[] {
   if (!omitsDeliveries(results, metric) || groupOf(metric) !== 'response-time') return [];
   return results
     .deliveries!.filter(({ counts }) => counts?.sent !== 0)
-    .map(({ group }) => ({ ...metric, name: `${group}.deliver.${metric.name}`, operation: `${group}.deliver` }));
+    .map(({ group }) => ({
+      ...metric,
+      name: `${group}.deliver.${metric.name}`,
+      operation: `${group}.deliver`,
+    }));
 }
 
 export function groupOf({ statistic, time }: Metric): MetricGroup {

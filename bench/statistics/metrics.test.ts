@@ -50,7 +50,12 @@ describe('metrics', () => {
   test('have one spelling each', () => {
     expect(metric('p99.9').name).toBe('p999');
     expect(metric(' get.p99.99 ').name).toBe('get.p9999');
-    expect(['p50.0', 'p05', 'p995', 'a.b.p97.50'].map((text) => metric(text).name)).toEqual(['p50', 'p5', 'p99.5', 'a.b.p97.5']);
+    expect(['p50.0', 'p05', 'p995', 'a.b.p97.50'].map((text) => metric(text).name)).toEqual([
+      'p50',
+      'p5',
+      'p99.5',
+      'a.b.p97.5',
+    ]);
     expect(metric('get.response.max').name).toBe('get.max');
     expect(metric('service.p99')).toMatchObject({ operation: null, time: 'service' });
   });
@@ -58,7 +63,8 @@ describe('metrics', () => {
   test('say what is right when a name is wrong', () => {
     expect(parseMetric('get.q98')).toContain('unknown metric "get.q98"');
     expect(parseMetric('')).toContain('min, mean, max, hit_ratio');
-    for (const name of ['p0', 'p100', 'p250', 'p99.9.9', 'p99.99999999']) expect(parseMetric(name)).toBeTypeOf('string');
+    for (const name of ['p0', 'p100', 'p250', 'p99.9.9', 'p99.99999999'])
+      expect(parseMetric(name)).toBeTypeOf('string');
     expect(parseMetric('service.rate')).toContain('rate has no service time');
     expect(metricValue(results, metric('scan.p99'))).toContain(
       'no operation "scan"; it has get, get_own_puts',

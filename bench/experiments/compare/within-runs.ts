@@ -2,10 +2,7 @@
 // not account for run-to-run variation.
 
 import { percentileShare } from '../../../results/metrics.js';
-import {
-  type Interval,
-  type Metric,
-} from '../../statistics/index.js';
+import type { Interval, Metric } from '../../statistics/index.js';
 import { Xoshiro128 } from '../../statistics/random/index.js';
 import { unbounded } from '../../statistics/significance.js';
 import type { RunWindow } from './latency-windows.js';
@@ -25,7 +22,9 @@ export function withinRunsInterval(
   confidence: number,
 ): Interval {
   const isKnown =
-    metric.statistic === 'rate' || metric.statistic === 'mean' || percentileShare(metric.statistic) !== undefined;
+    metric.statistic === 'rate' ||
+    metric.statistic === 'mean' ||
+    percentileShare(metric.statistic) !== undefined;
   if (!isKnown || Math.min(a.length, b.length) < windowsMin) return unbounded;
   const [left, right] = [resampler(a, metric, 1), resampler(b, metric, 2)];
   const ratios = Array.from({ length: resamples }, () => Math.log(right()) - Math.log(left()));
