@@ -41,6 +41,9 @@ const operationStatisticsSchema = z.object({
    */
   lookups: z.number().int().optional(),
   lookupMisses: z.number().int().optional(),
+  /** The values that came back, including empty ones, and their total size. Omitted if the driver reported none. */
+  returnedValues: z.number().int().optional(),
+  returnedBytes: z.number().optional(),
   failed: z.number().int(),
   /** Units of work completed. Equal to `ok` unless the driver reports its own units. */
   units: z.number(),

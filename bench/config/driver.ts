@@ -350,6 +350,11 @@ export interface TicketedContext {
    */
   lookedUp?(ticket: number, lookups: number, misses: number): void;
   /**
+   * Reports that a reply to worker `ticket` had `values` values of `bytes` bytes in all. Call it before `complete`.
+   * Comparisons use it to notice a store that returns less than another.
+   */
+  returned?(ticket: number, values: number, bytes: number): void;
+  /**
    * Call this after completing all replies that arrived. It timestamps and flushes the operations that were
    * submitted during those completions.
    */

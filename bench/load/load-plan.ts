@@ -215,6 +215,9 @@ export interface OperationWindow {
   /** The keys that reads of several keys looked up, and how many of those were not found. */
   lookups?: number;
   lookupMisses?: number;
+  /** The values whose size the driver reported, and their total size. */
+  returnedValues?: number;
+  returnedBytes?: number;
   failed: number;
   units: number;
   /** Failed attempts that were retried. */

@@ -39,6 +39,7 @@ class Store {
     if (reply === 'definite' || reply === 'unknown')
       return { kind: 'failed', code: 'refused', definite: reply === 'definite' };
     if (reply === 'LOADING') return { kind: 'failed', code: reply, definite: true };
+    if (reply === 'ok' && name === 'get') return { kind: 'ok', value: Buffer.from(key) };
     return { kind: reply === 'missing' ? 'missing' : 'ok' };
   }
 
@@ -85,7 +86,10 @@ const loops = {
         for (const ticket of tickets)
           void store
             .serve(ticket, context.operations[operationOf(ticket)]!.name, String(context.keyIntegers[ticket]))
-            .then((outcome) => completeAll(context, [ticket], resultOf(context, outcome)));
+            .then((outcome) => {
+if (outcome.kind === 'ok' && outcome.value) context.returned!(ticket, 1, outcome.value.length);
+completeAll(context, [ticket], resultOf(context, outcome));
+});
       },
       (_, ticket) => store.cancel(ticket),
     ),
@@ -374,5 +378,16 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode, polls
     const counts = await run({}, store);
     expect(counts).toMatchObject({ end: 'aborted', codes: { timeout: 3 } });
     expect(counts.reason).toContain('has not returned from 3 operations that timed out');
+  });
+});
+
+describe.each(Object.entries(loops))('the %s loop', (_, run) => {
+  test.each([[[{ name: 'get', weight: 1 }]], [visit()], [getOrPut]])('counts each value that came back once: %j', async (operations) => {
+    const store = new Store((name, count) => (name === 'get' && count % 3 === 0 ? 'missing' : 'ok'));
+    const { windows } = await run({ operations, operationsMax: 30, durationMs: 60_000, timeoutMs: 60_000 }, store);
+    const hits = store.requests.filter(({ name }, at) => name === 'get' && (at + 1) % 3 !== 0);
+    const counts = windows.map(({ measured }) => measured.operations[0]!);
+    expect(counts.reduce((all, { returnedValues }) => all + returnedValues!, 0)).toBe(hits.length);
+    expect(counts.reduce((all, { returnedBytes }) => all + returnedBytes!, 0)).toBe(hits.map(({ key }) => key).join('').length);
   });
 });

@@ -139,7 +139,7 @@ export class PromiseLoop {
     const [workload, verifier] = [this.#workload, this.#verifier];
     this.#steps = sessions.map(
       (session, worker) =>
-        new StepRunner({ worker, session, draws: this.#draws[worker]!, workload, verifier }),
+        new StepRunner({ worker, session, draws: this.#draws[worker]!, workload, verifier, onValue: (value) => this.#countValue(worker, value) }),
     );
     this.#sessions = sessions;
     this.#working = sessions.length;
@@ -386,6 +386,7 @@ export class PromiseLoop {
       const { units = 1, elapsedUs = serviceUs } = outcome;
       // The response time still includes the wait before the request was sent.
       recorder.ok(operation, units, responseUs - serviceUs + elapsedUs, elapsedUs, nowUs);
+      if (outcome.value !== undefined) this.#countValue(worker, outcome.value);
     } else if (outcome.kind === 'missing' || outcome.kind === 'mismatch') {
       recorder.ok(operation, 1, responseUs, serviceUs, nowUs);
       countReply(
@@ -397,6 +398,10 @@ export class PromiseLoop {
     } else return this.#followingOf(outcome);
     this.#recording?.add(worker, intendedUs);
     return 'next';
+  }
+
+  #countValue(worker: number, value: Buffer): void {
+    this.#recorder.returned(this.#workload.operation[worker]!, this.#intendedUs[worker]!, 1, value.length);
   }
 
   /** Retries the worker's operation or counts its failure. */

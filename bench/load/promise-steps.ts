@@ -13,6 +13,8 @@ interface StepRunnerOptions {
   draws: WorkerDraws;
   workload: Workload;
   verifier: PromiseVerifier | undefined;
+  /** Receives the value of each step that read one. */
+  onValue(value: Buffer): void;
 }
 
 /** Runs the multi-step operations of one worker. */
@@ -53,9 +55,10 @@ export class StepRunner {
       if (outcome.kind === 'failed' && followsEffects(workload, operation, index))
         return { ...outcome, definite: false };
       if (outcome.kind !== 'ok' && outcome.kind !== 'missing') return outcome;
+      if (outcome.kind === 'ok' && outcome.value !== undefined && !this.#isExpired) this.#options.onValue(outcome.value);
       // A latency that the driver measured covers only this step.
       if (index === 0 || !workload.isGetOrPut(operation))
-        result = outcome.kind === 'ok' ? { ...outcome, elapsedUs: undefined } : outcome;
+        result = outcome.kind === 'ok' ? { ...outcome, value: undefined, elapsedUs: undefined } : outcome;
       if (index === 0 && workload.isCas(operation)) {
         expected = outcome.kind === 'ok' ? outcome.value : null;
         if (expected === undefined) return { kind: 'failed', ...casWithoutValue };

@@ -270,6 +270,11 @@ export class TicketedLoop implements TicketedContext {
       this.#recorder.lookedUp(this.#workload.operation[ticket]!, this.#dueUs(ticket), lookups, misses);
   }
 
+  returned(ticket: number, values: number, bytes: number): void {
+    if (this.#expiry[ticket] === inTime)
+      this.#recorder.returned(this.#workload.operation[ticket]!, this.#dueUs(ticket), values, bytes);
+  }
+
   #dueUs(ticket: number): number {
     return this.#hasIntended ? this.#intendedUs[ticket]! : this.#loop.startedUs[ticket]!;
   }

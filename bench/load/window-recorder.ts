@@ -157,6 +157,13 @@ export class WindowRecorder {
     phase.lookupMisses[operation]! += misses;
   }
 
+  /** Records the values that came back for an operation that was due at `intendedUs`. */
+  returned(operation: number, intendedUs: number, values: number, bytes: number): void {
+    const phase = this.#phaseOf(intendedUs);
+    phase.returnedValues[operation]! += values;
+    phase.returnedBytes[operation]! += bytes;
+  }
+
   /** Records that an operation that was due at `intendedUs` will never start. */
   dropped(operation: number, intendedUs: number): void {
     this.#phaseOf(intendedUs).dropped[operation]! += 1;
@@ -244,6 +251,8 @@ export class PhaseCounters {
   readonly mismatched: Float64Array;
   readonly lookups: Float64Array;
   readonly lookupMisses: Float64Array;
+  readonly returnedValues: Float64Array;
+  readonly returnedBytes: Float64Array;
   readonly failed: Float64Array;
   readonly units: Float64Array;
   readonly retried: Float64Array;
@@ -268,6 +277,8 @@ export class PhaseCounters {
     this.mismatched = new Float64Array(operations);
     this.lookups = new Float64Array(operations);
     this.lookupMisses = new Float64Array(operations);
+    this.returnedValues = new Float64Array(operations);
+    this.returnedBytes = new Float64Array(operations);
     this.failed = new Float64Array(operations);
     this.units = new Float64Array(operations);
     this.retried = new Float64Array(operations);
@@ -298,7 +309,7 @@ export class PhaseCounters {
     };
     const { ok, missing, mismatched, failed, units, retried, dropped } = this;
     for (const counts of [ok, missing, mismatched, failed, units, retried, dropped]) counts.fill(0);
-    for (const counts of [this.lookups, this.lookupMisses]) counts.fill(0);
+    for (const counts of [this.lookups, this.lookupMisses, this.returnedValues, this.returnedBytes]) counts.fill(0);
     for (const histogram of [...this.response, ...this.service]) histogram.reset();
     for (const histogram of this.#failureTimes) histogram?.reset();
     this.lag?.reset();
@@ -314,6 +325,8 @@ export class PhaseCounters {
       mismatched: this.mismatched[operation]!,
       lookups: this.lookups[operation]!,
       lookupMisses: this.lookupMisses[operation]!,
+      returnedValues: this.returnedValues[operation]!,
+      returnedBytes: this.returnedBytes[operation]!,
       failed: this.failed[operation]!,
       units: this.units[operation]!,
       retried: this.retried[operation]!,

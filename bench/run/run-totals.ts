@@ -13,6 +13,8 @@ interface OperationTotals extends CollectedOperation {
   mismatched: number;
   lookups: number;
   lookupMisses: number;
+  returnedValues: number;
+  returnedBytes: number;
   retried: number;
   dropped: number;
 }
@@ -52,6 +54,8 @@ export class RunTotals {
       totals.mismatched += window.mismatched ?? 0;
       totals.lookups += window.lookups ?? 0;
       totals.lookupMisses += window.lookupMisses ?? 0;
+      totals.returnedValues += window.returnedValues ?? 0;
+      totals.returnedBytes += window.returnedBytes ?? 0;
       totals.retried += window.retried;
       totals.dropped += window.dropped;
     });
@@ -112,6 +116,8 @@ export class RunTotals {
       all.mismatched += operation.mismatched;
       all.lookups += operation.lookups;
       all.lookupMisses += operation.lookupMisses;
+      all.returnedValues += operation.returnedValues;
+      all.returnedBytes += operation.returnedBytes;
       all.failed += operation.failed;
       all.units += operation.units;
       all.retried += operation.retried;
@@ -160,6 +166,7 @@ export class RunTotals {
       missing: totals.missing,
       ...(totals.mismatched > 0 && { mismatched: totals.mismatched }),
       ...(totals.lookups > 0 && { lookups: totals.lookups, lookupMisses: totals.lookupMisses }),
+      ...(totals.returnedValues > 0 && { returnedValues: totals.returnedValues, returnedBytes: totals.returnedBytes }),
       failed: totals.failed,
       units: totals.units,
       retried: totals.retried,
@@ -221,6 +228,8 @@ function emptyTotals(name: string): OperationTotals {
     mismatched: 0,
     lookups: 0,
     lookupMisses: 0,
+    returnedValues: 0,
+    returnedBytes: 0,
     failed: 0,
     units: 0,
     retried: 0,

@@ -50,6 +50,11 @@ export class Replies {
     else this.#text = decoded.toString('utf8', 0, messageBytesMax);
   }
 
+  /** Counts the body of a GET. The size of a compressed one says nothing about the value. */
+  countValue(ticket: number, { request }: Exchange, { status, contentEncoding, bodyBytes }: ReplyReader): void {
+    if (status < 300 && request.method === 'GET' && contentEncoding === '') this.#context.returned?.(ticket, 1, bodyBytes);
+  }
+
   /** Counts a read that is one of several requests, because the operation's outcome reflects only the last. */
   countLookup(ticket: number, { isFirst, next, notFound, request }: Exchange, { status }: ReplyReader): void {
     if ((isFirst && next === undefined) || notFound === undefined || request.method === 'DELETE') return;

@@ -67,6 +67,8 @@ export class ReplyReader {
   contentEncoding = '';
   /** Seconds after which the server closes an idle connection; 0 if it does not say. */
   keepAliveSeconds = 0;
+  /** The size of the body so far, as it was sent. */
+  bodyBytes = 0;
   readonly #listener: ReplyListener;
   #state = statusLine;
   /** The start of a line that continues in the next chunk. */
@@ -273,6 +275,7 @@ export class ReplyReader {
       this.#state = statusLine;
       return;
     }
+    this.bodyBytes = 0;
     const wanted = this.#listener.onHead();
     this.#wanted = Math.max(0, wanted);
     this.#isOwed = wanted > 0;
@@ -308,6 +311,7 @@ export class ReplyReader {
   #takeBody(bytes: Buffer, at: number, length: number): number {
     const count = this.#state === bodyUntilClose ? length - at : Math.min(this.#left, length - at);
     const isWhole = count === this.#left && this.#state === body;
+    this.bodyBytes += count;
     if (this.#wanted > 0) {
       if (isWhole && this.#gatheredBytes === 0) {
         this.#listener.onBody(bytes, at, at + Math.min(count, this.#wanted));

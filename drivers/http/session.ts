@@ -137,6 +137,7 @@ class HttpSession implements TicketedSession, ReplyHandlers {
   onReply(ticket: number, reader: ReplyReader): void {
     const exchange = this.#exchange[ticket]!;
     if (exchange.request.closesConnection) this.#wire[ticket]!.leave();
+    this.#replies.countValue(ticket, exchange, reader);
     this.#replies.countLookup(ticket, exchange, reader);
     const result = this.#replies.resultOf(exchange, reader);
     if (result !== sendNext) {

@@ -35,6 +35,8 @@ export class BinaryReplyReader {
   version = 0;
   /** The number of values in the reply to a command with several keys, while that reply is being reported. */
   valueCount = 0;
+  /** The total size of the reply's values. */
+  returnedBytes = 0;
   readonly #listener: ReplyListener;
   readonly #frames = new FrameReader({
     headerBytes,
@@ -58,6 +60,7 @@ export class BinaryReplyReader {
   reset(): void {
     this.#frames.reset();
     this.valueCount = 0;
+    this.returnedBytes = 0;
     this.#found = reply.none;
   }
 
@@ -82,6 +85,7 @@ export class BinaryReplyReader {
       if (kind === reply.values) this.#value(bytes, start, end);
       else if (code === opcode.listMechanisms) this.text = messageOf(bytes, start, end);
       this.#listener.onReply(kind);
+      this.returnedBytes = 0;
     }
   }
 
@@ -113,9 +117,11 @@ export class BinaryReplyReader {
     this.text = found >= reply.refused ? this.#problem : '';
     this.#listener.onReply(found);
     this.valueCount = 0;
+    this.returnedBytes = 0;
   }
 
   #value(bytes: Buffer, start: number, end: number): void {
+    this.returnedBytes += end - valueStart(bytes, start);
     if (this.#listener.onValue === undefined) return;
     this.version =
       bytes.readUInt32BE(start + field.cas) * 2 ** 32 + bytes.readUInt32BE(start + field.cas + 4);

@@ -51,7 +51,7 @@ interface MemcachedOptions
   replies: ReplyHandlers;
 }
 
-export type ReplyDetails = Pick<ReplyReader, 'text' | 'version' | 'valueCount'>;
+export type ReplyDetails = Pick<ReplyReader, 'text' | 'version' | 'valueCount' | 'returnedBytes'>;
 
 export interface ReplyHandlers {
   /**

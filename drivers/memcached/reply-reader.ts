@@ -108,6 +108,8 @@ export class ReplyReader {
   version = 0;
   /** The number of values in the reply that is being reported. */
   valueCount = 0;
+  /** The total size of the reply's values. */
+  returnedBytes = 0;
   readonly #listener: ReplyListener;
   /** The remaining bytes of the current value, including its CR LF. */
   #valueBytes = 0;
@@ -129,6 +131,7 @@ export class ReplyReader {
     this.#valueBytes = 0;
     this.#isLast = false;
     this.valueCount = 0;
+    this.returnedBytes = 0;
     this.#hasLines = false;
     this.#carried = Buffer.alloc(0);
     this.#gatheredBytes = 0;
@@ -222,6 +225,7 @@ export class ReplyReader {
     }
     if (digit === at) throw new ReplyProtocolError('a value has no valid size');
     this.#valueBytes = size + 2;
+    this.returnedBytes += size;
     if (this.#listener.onValue === undefined) return;
     this.version = 0;
     while (++digit < lineEnd) this.version = this.version * 10 + (buffer[digit]! - 48);
@@ -266,6 +270,7 @@ export class ReplyReader {
     this.#isLast = false;
     this.#listener.onReply(kind);
     this.valueCount = 0;
+    this.returnedBytes = 0;
   }
 }
 

@@ -143,7 +143,8 @@ class CommandFlow implements ReplyHandlers {
     }
   };
 
-  onPart(ticket: number, kind: number, { text, valueCount }: ReplyDetails): void {
+  onPart(ticket: number, kind: number, { text, valueCount, returnedBytes }: ReplyDetails): void {
+    if (kind === reply.values) this.#context.returned?.(ticket, Math.max(1, valueCount), returnedBytes);
     this.#countLookups(ticket, kind, valueCount);
     const result = this.#resultOf(ticket, kind, text);
     if (result > ticketMissing && !this.#failures.has(ticket)) this.#failures.set(ticket, result);
@@ -152,11 +153,12 @@ class CommandFlow implements ReplyHandlers {
   onReply(
     ticket: number,
     kind: number,
-    { text, version, valueCount }: ReplyDetails,
+    { text, version, valueCount, returnedBytes }: ReplyDetails,
     connection: MemcachedConnection,
   ): void {
     const { versions, fallback, lookups } = this.#operations[this.operationOf[ticket]!]!;
     if (lookups !== undefined) this.#countLookups(ticket, kind, valueCount);
+    if (kind === reply.values) this.#context.returned?.(ticket, Math.max(1, valueCount), returnedBytes);
     if (fallback?.kind === kind) {
       if (fallback.isRepeat) this.#context.resent?.(ticket);
       this.operationOf[ticket] = fallback.operation;

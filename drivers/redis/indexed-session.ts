@@ -97,6 +97,11 @@ class IndexFlow {
         { name: 'delete', kind: 'delete', commands: [[['ZREM'], [index], [keySlot]]] },
       ],
       observe: (ticket, source, start, end) => this.#observe(ticket, source, start, end),
+      returned: (ticket, values, bytes) => {
+        // The first reply of a scan has keys of the index, which are not values.
+        const { sequel, result } = this.#progress[ticket]!;
+        if (sequel !== 'read' || result !== undefined) outer.returned?.(ticket, values, bytes);
+      },
       complete: (ticket, result) => this.#complete(ticket, result),
       failure: (code, definite, example) => {
         const failure = outer.failure(code, definite, example);

@@ -295,7 +295,7 @@ export class MysqlProtocol implements SqlProtocol {
     else if (this.#isPreparing) this.#onPrepared(bytes, at, end);
     else if (this.#isInRows) {
       if (first === eofPacket && end - at <= eofBytesMax) this.#onEnd(bytes.readUInt16LE(at + 3));
-      else this.#onRow(bytes, at);
+      else this.#onRow(bytes, at, end);
     } else if (first === okPacket) {
       this.#onOk(bytes, at + 1);
     } else if (first === fileRequest) {
@@ -315,7 +315,8 @@ export class MysqlProtocol implements SqlProtocol {
     this.#onEnd(bytes.readUInt16LE(statusAt), isIncomplete ? incompleteRollback : undefined);
   }
 
-  #onRow(bytes: Buffer, at: number): void {
+  #onRow(bytes: Buffer, at: number, end: number): void {
+    this.#replies.row(rowBytes(bytes, at + 2, end));
     if (this.#rows === 0 && this.#replies.isObserved) {
       // The value follows a zero byte and the null bitmap.
       const lengthAt = at + 2;
@@ -473,4 +474,10 @@ function packetHeader(payloadBytes: number, number: number): Buffer {
 function commandOf(command: number, text: string): Buffer {
   const body = Buffer.from(text);
   return Buffer.concat([packetHeader(body.length + 1, 0), Buffer.from([command]), body]);
+}
+
+/** Returns the size of a row's only string. Other rows count with their lengths, which only the column types could tell apart. */
+function rowBytes(bytes: Buffer, at: number, end: number): number {
+  const start = at < end ? skipInteger(bytes, at) : Number.POSITIVE_INFINITY;
+  return start <= end && start + integerAt(bytes, at) === end ? end - start : end - at;
 }

@@ -82,6 +82,7 @@ export class PostgresProtocol implements SqlProtocol {
       onFrame: (bytes, start, end) => this.#onMessage(bytes, start, end),
       takesBeginning: (bytes, start) => {
         if (bytes[start] !== rowMessage || replies.isObserved) return false;
+        this.#replies.row(end - start - headerBytes - 2 - 4 * bytes.readUInt16BE(start + headerBytes));
         this.#rows++;
         return true;
       },

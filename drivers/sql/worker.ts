@@ -38,6 +38,8 @@ export interface SqlReplies {
   /** Whether `observe` wants the first value of the running statement. */
   readonly isObserved: boolean;
   observe(source: Buffer, start: number, end: number): void;
+  /** Called for each row, with the size of its columns. */
+  row(bytes: number): void;
   /**
    * Called when a statement has finished. The protocol has already called `WireConnection.takeTicket` for the
    * reply.
@@ -158,6 +160,10 @@ export class SqlWorker implements SqlReplies {
 
   observe(source: Buffer, start: number, end: number): void {
     this.#context.observe!(this.#ticket, source, start, end);
+  }
+
+  row(bytes: number): void {
+    if (this.#state === 'running') this.#context.returned?.(this.#ticket, 1, bytes);
   }
 
   refused(statement: number, reason: string): void {

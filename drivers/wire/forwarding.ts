@@ -23,6 +23,7 @@ export function forwardingContext(context: TicketedContext): TicketedContext {
     complete: (ticket, result) => context.complete(ticket, result),
     resent: (ticket) => context.resent?.(ticket),
     lookedUp: (ticket, lookups, misses) => context.lookedUp?.(ticket, lookups, misses),
+    returned: (ticket, values, bytes) => context.returned?.(ticket, values, bytes),
   };
 }
 

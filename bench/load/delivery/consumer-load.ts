@@ -140,6 +140,7 @@ class ConsumerLoad implements OpenLoad {
     const dueUs = source.readDoubleLE(start + stamp.dueUs);
     const nowUs = Math.max(loop.nowUs, dueUs);
     this.#recorder.ok(plan.operations.length, 1, nowUs - dueUs, nowUs - dueUs, nowUs);
+    this.#recorder.returned(plan.operations.length, dueUs, 1, end - start);
   }
 
   async #resubscribe(worker: number, reason: string): Promise<void> {

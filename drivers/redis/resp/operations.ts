@@ -169,6 +169,7 @@ export class RespOperations implements ReplyHandlers {
     const operation = this.operationOf[ticket]!;
     const request = this.requests[operation]!;
     if (reply === replyNull && request.written !== undefined) this.#noteAbort(ticket);
+    this.#countValues(ticket, counts);
     if (request.rules !== undefined) this.#notePartial(ticket, counts);
     if (this.#errors.size > 0 && this.#errors.has(ticket)) {
       this.#fail(ticket);
@@ -192,7 +193,12 @@ export class RespOperations implements ReplyHandlers {
     if (error !== undefined) this.#noteError(ticket, reply, error);
     else if (reply === replyNull) this.#noteAbort(ticket);
     if (this.#requestOf(ticket).rules !== undefined) this.#notePartial(ticket, counts);
+    this.#countValues(ticket, counts);
     this.#replyCounts[ticket]!++;
+  }
+
+  #countValues(ticket: number, { strings, stringBytes }: ReplyCounts): void {
+    if (strings > 0 && !this.#hasVersions) this.#context.returned?.(ticket, strings, stringBytes);
   }
 
   /**
@@ -202,6 +208,7 @@ export class RespOperations implements ReplyHandlers {
   readonly #onVersionedValue: ReplyHandlers['onValue'] = (ticket, source, start, end, left) => {
     if (left === 2) {
       this.#hasValue[ticket] = 1;
+      this.#context.returned?.(ticket, 1, end - start);
       this.#context.observe?.(ticket, source, start, end);
     } else this.#context.observeDeletion!(ticket, source, start, end);
   };

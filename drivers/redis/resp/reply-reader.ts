@@ -44,6 +44,9 @@ export class ReplyProtocolError extends Error {
 export interface ReplyCounts {
   readonly nulls: number;
   readonly zeros: number;
+  /** The number of bulk strings, and their total size. */
+  readonly strings: number;
+  readonly stringBytes: number;
   /** The reply's last integer, and the one before it. */
   readonly integer: number;
   readonly previousInteger: number;
@@ -52,6 +55,8 @@ export interface ReplyCounts {
 export class ReplyReader implements ReplyCounts {
   nulls = 0;
   zeros = 0;
+  strings = 0;
+  stringBytes = 0;
   integer = 0;
   previousInteger = 0;
   /** The text of the last error reply. */
@@ -90,6 +95,8 @@ export class ReplyReader implements ReplyCounts {
     this.#depth = 0;
     this.nulls = 0;
     this.zeros = 0;
+    this.strings = 0;
+    this.stringBytes = 0;
     this.#hasErrorInside = false;
     this.#hasValueInside = false;
   }
@@ -180,7 +187,11 @@ export class ReplyReader implements ReplyCounts {
         // = verbatim string
         const size = readInteger(buffer, start + 1, end);
         if (size < 0) this.#element(replyNull);
-        else this.#skipBytes = size + 2;
+        else {
+this.#skipBytes = size + 2;
+this.strings++;
+this.stringBytes += size;
+}
         return;
       }
       case 0x2a: // * array
@@ -221,6 +232,8 @@ export class ReplyReader implements ReplyCounts {
     this.#onReply(result);
     this.nulls = 0;
     this.zeros = 0;
+    this.strings = 0;
+    this.stringBytes = 0;
   }
 }
 
