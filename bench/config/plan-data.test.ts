@@ -63,17 +63,36 @@ describe('the records to load', () => {
 
   test.each<[BenchConfigInput['operations'], string]>([
     [read('HGETALL user:{key}'), 'cannot tell what to write for "HGETALL user:{key}"'],
-    [[...read('LLEN list:{key}'), { name: 'get' }], 'cannot tell what to write for "LLEN list:{key}"'],
     [read('GET user:{int:1:5}'), 'cannot tell what to write'],
-    [read('INCR {key}'), 'cannot tell what to write'],
+    [read('INCR n:{key}'), 'cannot tell what to write'],
+[read('LPUSH {key} a'), 'cannot tell what to write'],
+[read('SET last {key}'), 'cannot tell what to write'],
+[read('GET {int:1:5}'), 'cannot tell what to write'],
     [read('PING'), 'the load reads no keys'],
     [read('MGET a:{key} b:{key}'), "such as 'SET a:{key} {value} ; SET b:{key} {value}'"],
-    [
-      [{ name: 'far', operation: 'get', keyGenerator: 'uniform_int:50:5' }, { name: 'get' }],
-      'not form one range',
-    ],
   ])('are not guessed: %j', (operations, message) => {
     expect(() => preloadOf(operations)).toThrow(message);
+  });
+
+  test.each<[BenchConfigInput['operations']]>([
+    [read('EXPIRE {key} 600')],
+    [read('SET {key} {value} XX')],
+    [read('MGET {key} {uniform_int:9}')],
+    [read('MGET {key} a:{key}')],
+    [read('GET {int:1:9}')],
+    [read('EVALSHA abc 1 {key}')],
+    [[...read('LLEN list:{key}'), { name: 'get' }]],
+    [[{ name: 'far', operation: 'get', keyGenerator: 'uniform_int:50:5' }, { name: 'get' }]],
+  ])('are the plain keys if the load uses them in any way: %j', (operations) => {
+    expect(preloadOf(operations)).toEqual(upTo(9));
+  });
+
+  test.each<[Partial<Driver>, string, string]>([
+    [{ name: 'http' }, 'GET /{key}?fresh', 'GET /users/{key}'],
+    [{ takesCommands: 'sql' }, 'SELECT v FROM rkv_bench WHERE k = {key}', 'SELECT v FROM users WHERE k = {key}'],
+  ])('must be where the driver puts them: %j', (driver, there, elsewhere) => {
+    expect(planOf({ operations: read(there), preload: true }, driver).preload).toBeDefined();
+    expect(() => planOf({ operations: read(elsewhere), preload: true }, driver)).toThrow('cannot tell');
   });
 
   test('get the load’s names if a generator is given, unless it has names of its own', () => {

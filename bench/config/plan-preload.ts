@@ -1,15 +1,15 @@
-// Works out what `preload` writes: the keys that the load reads, and no others. Any other key may belong to someone
-// else, so a load whose keys are not certain is rejected with the way to name them.
+// Works out what `preload` writes: the keys that the load reads, or else those that it uses in another way. Any other key
+// may belong to someone else, so a load that would not use the records is rejected with the way to name them.
 import { isDeepStrictEqual } from 'node:util';
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { redactText } from '../../platform/redact.js';
 import { oneLine } from '../../results/format.js';
-import { type CommandPart, commandText, keySlot } from '../workload/custom-commands/command-template.js';
+import { type CommandPart, commandText, firstFieldSlot, keySlot, type StoreCommand } from '../workload/custom-commands/command-template.js';
 import { readWords } from '../workload/custom-commands/read-words.js';
 import { onlyReads } from '../workload/custom-commands/written-words.js';
 import { describeSpec, type GeneratorSpec, type OperationOrder } from '../workload/generators/index.js';
 import type { Driver } from './driver.js';
-import { convertersOf, everyKeyOf, everyKeyOfAll } from './key-range.js';
+import { convertersOf, everyKeyOf, everyKeyOfAll, keyRangeOf } from './key-range.js';
 import type { PlannedPreload } from './plan-data.js';
 import {
   askedOf,
@@ -21,10 +21,14 @@ import {
   readGenerator,
 } from './plan-operations.js';
 import type { BenchConfig } from './schema.js';
+import { plainKeyWords } from '../workload/custom-commands/plain-key-words.js';
+import { isSqlDialect } from '../workload/custom-commands/sql-text.js';
 
 interface Load extends Pick<PlannedPreload, 'keyGenerator' | 'valueGenerator'> {
   operations: readonly PlannedOperation[];
   order: OperationOrder;
+  keyPrefix?: string;
+  driverOptions: Readonly<Record<string, unknown>>;
 }
 
 /** How a request uses the keys of a generator. */
@@ -39,14 +43,18 @@ type KeyUse = { keyGenerator: GeneratorSpec } & (
       /** `reads other` is a read that a put does not serve, and `unknown` may be anything. */
       kind: 'reads other' | 'unknown';
       command: PlannedCommand;
+      words: StoreCommand;
     }
 );
 
 const bareKey = '~s';
 
-/** Resolves the `preload` setting. Appends errors to `problems`. */
+/**
+ * Resolves the `preload` setting. Appends errors to `problems`. A group that only inherits the setting gets records if it
+ * is certain to read or replace them, and otherwise none.
+ */
 export function readPreload(
-  { preload }: Pick<BenchConfig, 'preload'>,
+  { preload, isInherited = false }: Pick<BenchConfig, 'preload'> & { isInherited?: boolean },
   load: Load,
   driver: Driver,
   problems: ConfigurationProblem[],
@@ -60,7 +68,12 @@ export function readPreload(
   const uses = load.operations
     .filter((one) => isReached(one, load.order))
     .flatMap((one) => usesOf(one, load, driver));
-  const keys = command === undefined ? keysToPut(uses, given, driver) : (given ?? keysOfCommand(uses, load));
+  let keys = command === undefined ? keysToPut(uses, given, driver) : (given ?? keysOfCommand(uses, load));
+  if (typeof keys === 'string') {
+    if (isInherited) return undefined;
+    const used = command === undefined ? uses.filter((use) => usesPutKeys(use, load, driver)) : uses;
+    keys = (used.length > 0 ? (given ?? firstKeys(used, load)) : undefined) ?? keys;
+  }
   if (typeof keys === 'string') {
     problems.push({ path: 'preload', message: keys });
     return undefined;
@@ -118,6 +131,39 @@ function keysToPut(
   return typeof keys === 'string' || formats[0] === bareKey ? keys : ['to_binstr', formats[0]!, keys];
 }
 
+/** Whether the request uses the very keys that a put of its generator writes. */
+function usesPutKeys(use: KeyUse, { keyPrefix, driverOptions }: Load, driver: Driver): boolean {
+  if ('format' in use) return use.format === bareKey;
+  const { words, command, keyGenerator } = use;
+  const isKey = (part: CommandPart): boolean => {
+    if (typeof part === 'string') return false;
+    const field = command.fields[part - firstFieldSlot];
+    if (field?.kind !== 'keys' || keyPrefix !== undefined) return part === keySlot;
+    const range = keyRangeOf(field.spec);
+    return (
+      isDeepStrictEqual(convertersOf(field.spec), convertersOf(keyGenerator)) &&
+      isDeepStrictEqual(range && { ...range, first: range.first + field.from }, keyRangeOf(keyGenerator))
+    );
+  };
+  const textOf = (word: readonly CommandPart[]): string =>
+    word.map((part) => (isKey(part) ? '{key}' : part)).join('');
+  if (hasKeyWords(driver)) return plainKeyWords(words).map(textOf).includes('{key}');
+  const { path = '/{key}', table = 'rkv_bench' } = driverOptions;
+  const texts = words.map(textOf);
+  if (driver.name === 'http') return texts.some((text) => text === path || text.startsWith(`${path}?`));
+  const statement = texts.join(' ').toLowerCase();
+  const hasTable = statement.split(/\W+/).includes(String(table).toLowerCase().split('.').at(-1)!);
+  return statement.includes('{key}') && (hasTable || !isSqlDialect(driver.takesCommands));
+}
+
+/** Lists the keys of one generator: that of a read before any other, and the run's before an operation's own. */
+function firstKeys(uses: readonly KeyUse[], load: Load): GeneratorSpec | undefined {
+  return [ofKinds(uses, 'reads', 'reads other'), uses]
+    .flatMap((some) => [...some.filter(({ keyGenerator }) => keyGenerator === load.keyGenerator), ...some])
+    .map(({ keyGenerator }) => everyKeyOf(keyGenerator))
+    .find((keys) => keys !== undefined);
+}
+
 /** The user's command says what a record is, so only the range of `{key}` is left to find. */
 function keysOfCommand(uses: readonly KeyUse[], load: Load): GeneratorSpec | string {
   const candidates = [ofKinds(uses, 'reads', 'reads other'), ofKinds(uses, 'unknown')];
@@ -170,12 +216,12 @@ function commandUses(command: PlannedCommand, keyGenerator: GeneratorSpec, drive
       return names.filter(hasPlaceholder).map((name) => {
         const format = formatOf(name);
         return format === undefined
-          ? { kind: 'reads other', keyGenerator, command }
+          ? { kind: 'reads other', keyGenerator, command, words }
           : { kind: 'reads', keyGenerator, format };
       });
     if (!words.some(hasPlaceholder)) return [];
-    if (onlyReads({ ...command, commands: [words] })) return [{ kind: 'reads other', keyGenerator, command }];
-    return [{ kind: 'unknown', keyGenerator, command }];
+    if (onlyReads({ ...command, commands: [words] })) return [{ kind: 'reads other', keyGenerator, command, words }];
+    return [{ kind: 'unknown', keyGenerator, command, words }];
   });
 }
 

@@ -12,7 +12,6 @@ import {
   mode,
   modeByFlag,
   phaseMs,
-  timeoutMs,
 } from './time-schema.js';
 
 /**
@@ -347,7 +346,7 @@ const settings = {
   /** Faults to inject. See docs/reference/faults.md. */
   faults: z.array(fault).max(faultsMax).optional(),
   /** An operation that takes longer fails with the code `timeout`. */
-  timeout: timeoutMs.optional(),
+  timeout: durationMs.optional(),
   /** Writes <op>_single.csv with one row per successful operation (default: on for the bundled cluster). */
   raw: z.boolean().optional(),
   /** Records operations.trace, which `rkv bench replay` repeats with the same timing. */

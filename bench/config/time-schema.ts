@@ -17,9 +17,6 @@ export const waitMsMax = 24 * dayMs;
 export const durationMs = spanMs({ mayBeZero: false, maxMs: waitMsMax });
 export const durationOrZeroMs = spanMs({ mayBeZero: true, maxMs: waitMsMax });
 
-/** Some deadlines are a multiple of the timeout. */
-export const timeoutMs = spanMs({ mayBeZero: false, maxMs: 7 * dayMs });
-
 /** No timer waits for a phase, a stage or a TTL. Their limit keeps times in microseconds exact. */
 const longMsMax = 25_000 * dayMs;
 export const longDurationMs = spanMs({ mayBeZero: false, maxMs: longMsMax });

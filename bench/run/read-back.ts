@@ -7,6 +7,7 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import type { AuditPlan, FromLoadThread, OperationsReport } from '../load/load-plan.js';
 import type { LoadHost } from '../load/load-threads.js';
 import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
+import { waitMsMax } from '../config/time-schema.js';
 
 /**
  * Reading stops after this long without a successful read, or after twice the operation timeout if that is
@@ -32,7 +33,7 @@ interface Keys {
 /** Resolves with the reason why keys remain unread, or undefined when all were read. */
 export async function readBack(context: FinalReadsContext, keys: Keys): Promise<string | undefined> {
   const { plan, signal, note } = context;
-  const patienceMs = Math.max(patienceMsMin, 2 * plan.timeoutMs);
+  const patienceMs = Math.max(patienceMsMin, Math.min(waitMsMax, 2 * plan.timeoutMs));
   const stalled = new AbortController();
   const stop = AbortSignal.any([signal, stalled.signal]);
   let watchdog = setTimeout(() => stalled.abort(), threadStartMsMax);
