@@ -5,6 +5,8 @@ import {
   ClosedLoopDispatch,
   type Dispatch,
   type DispatchCounts,
+  endRate,
+  startRate,
   OpenLoopDispatch,
   PerWorkerDispatch,
 } from '../workload/schedule/index.js';
@@ -18,6 +20,16 @@ import type { Workload } from './workload.js';
 export function isPaced({ mode, operations }: Pick<LoadPlan, 'mode' | 'operations'>): boolean {
   if (mode.kind === 'rate' || mode.thinkTime !== null) return true;
   return operations.some((operation) => operation.thinkTime !== undefined);
+}
+
+/** Returns when the last stage ends, or 0 if something else ends the schedule, such as a limit on operations. */
+export function stagesEndMs({ mode, trace, operationsMax, concurrentWorkers }: LoadPlan): number {
+  if (mode.kind === 'max' || mode.schedule.profile.repeats || trace !== undefined) return 0;
+  const { profile, per } = mode.schedule;
+  const spans = [...profile.lead, ...profile.spans];
+  const due = spans.reduce((sum, span) => sum + (span.seconds * (startRate(span) + endRate(span))) / 2, 0);
+  if (due * (per === 'worker' ? concurrentWorkers : 1) >= operationsMax) return 0;
+  return spans.reduce((sum, { seconds }) => sum + 1000 * seconds, 0);
 }
 
 /** Returns undefined if operations run back to back (see `isPaced`). */

@@ -6,6 +6,7 @@ import type { Dispatch } from '../workload/schedule/index.js';
 import { type LoadPlan, type LoopEnd, plannedMs, type StartMessage } from './load-plan.js';
 import { OwnPauses, pauseUsMin } from './own-pauses.js';
 import type { WindowRecorder } from './window-recorder.js';
+import { stagesEndMs } from './dispatch-load.js';
 
 /**
  * An operation that was due before the end of the run, but had to wait for a worker, may start up to this
@@ -197,6 +198,13 @@ export class LoadLoop {
     this.endUs = this.nowUs;
     this.#drainUntilUs = this.nowUs;
     this.finishWhenIdle();
+  }
+
+  /** Call this when no operation is left to start. Stages that end in a rest still take their time. */
+  complete(): void {
+    const stagesEndUs = stagesEndMs(this.#options.plan) * 1000;
+    if (this.nowUs < stagesEndUs) this.endUs = Math.min(this.endUs, stagesEndUs);
+    else this.stop('completed');
   }
 
   /** Counts a failure towards `shutdownOnError`. The limit is divided among the threads. */

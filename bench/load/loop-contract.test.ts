@@ -390,4 +390,12 @@ describe.each(Object.entries(loops))('the %s loop', (_, run) => {
     expect(counts.reduce((all, { returnedValues }) => all + returnedValues!, 0)).toBe(hits.length);
     expect(counts.reduce((all, { returnedBytes }) => all + returnedBytes!, 0)).toBe(hits.map(({ key }) => key).join('').length);
   });
+
+  test('waits for a last stage without operations', async () => {
+    const spans = [500, 0].map((rate) => ({ kind: 'hold', seconds: 0.06, rate }) as const);
+    const profile = { lead: [], spans, repeats: false };
+    const schedule = { profile, arrival: 'constant', per: 'run', atLimit: 'queue', lateAfterMs: 0 } as const;
+    const { windows } = await run({ mode: { kind: 'rate', schedule }, durationMs: 600_000 }, new Store(() => 'ok'));
+    expect(windows.at(-1)!.toMs).toBeGreaterThanOrEqual(120);
+  });
 });

@@ -238,7 +238,7 @@ export class PromiseLoop {
       return;
     }
     const isIdle = loop.inFlight === 0 && dispatch.nextUs === Number.POSITIVE_INFINITY;
-    if (isIdle && dispatch.isExhausted) loop.stop(this.#working === 0 ? 'all-workers-stopped' : 'completed');
+    if (isIdle && dispatch.isExhausted) loop.complete();
     this.#pacer!.arm(loop.isEnding ? Number.POSITIVE_INFINITY : dispatch.nextUs, dispatch.laterUs);
   }
 

@@ -452,7 +452,7 @@ export class TicketedLoop implements TicketedContext {
       this.#start(ticket);
     }
     const isIdle = loop.inFlight === 0 && dispatch.nextUs === Number.POSITIVE_INFINITY;
-    if (isIdle && dispatch.isExhausted) loop.stop('completed');
+    if (isIdle && dispatch.isExhausted) loop.complete();
     else if (loop.isEnding) this.settled();
   }
 
