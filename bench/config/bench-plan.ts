@@ -186,6 +186,7 @@ function mergeLayers(
       config,
       cluster && { cluster },
       verify && { verify },
+      config.driverOption && { driverOption: { ...merged.driverOption, ...config.driverOption } },
     );
   }
   return merged as Settings;
@@ -276,7 +277,7 @@ export function parseEndpoint(text: string): { host: string; port: number } | st
 }
 
 function readDriverOptions(
-  { driverOptions, login, tls }: Settings,
+  { driverOptions, driverOption, login, tls }: Settings,
   driver: Driver,
   problems: ConfigurationProblem[],
 ): Record<string, unknown> {
@@ -288,7 +289,7 @@ function readDriverOptions(
     if (login !== undefined) refuse('login', '--user and --password-file');
     if (tls !== undefined) refuse('tls', '--tls');
   }
-  return { ...driverOptions, ...login, ...(tls === undefined ? {} : { tls }) };
+  return { ...driverOptions, ...driverOption, ...login, ...(tls === undefined ? {} : { tls }) };
 }
 
 /** Rejects settings that do not work with remote agents. */

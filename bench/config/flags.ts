@@ -68,6 +68,12 @@ export const runFlags = {
     help: 'Built-in driver (see rkv bench drivers), or path of a driver module',
     default: 'rkv',
   },
+  driverOption: {
+    type: 'list',
+    group: 'store',
+    read: readDriverOption,
+    help: 'Option for the driver, as NAME=VALUE; a number, true, false or JSON keeps its type; may be repeated',
+  },
   endpoint: {
     type: 'list',
     key: 'endpoints',
@@ -589,6 +595,18 @@ function readCommand(text: string, refuse: (message: string) => void): [string, 
   const [, name = '', command = ''] = /^\s*([^=\s]+)=\s*(\S.*)$/s.exec(text) ?? [];
   if (name === '') refuse(`"${text}" is not NAME=COMMAND; for example "visit=HSET user:{key} seen {value}"`);
   return [[name, command]];
+}
+
+/** Parses `NAME=VALUE`. A value such as `007` or `1.10` stays text, because a number would lose some of it. */
+function readDriverOption(text: string, refuse: (message: string) => void): [string, unknown][] {
+  const [, name = '', value = ''] = /^\s*([^=\s]+)=(.*)$/s.exec(text) ?? [];
+  if (name === '') refuse('must be NAME=VALUE; for example table=sessions');
+  try {
+    const parsed: unknown = JSON.parse(value);
+    return [[name, /^["[{]/.test(value) || JSON.stringify(parsed) === value ? parsed : value]];
+  } catch {
+    return [[name, value]];
+  }
 }
 
 function readOutcome(text: string, refuse: (message: string) => void): [string, string][] {

@@ -289,7 +289,7 @@ const table = {
     replay: 'warn',
   },
   driverOptions: {
-    flags: ['user', 'passwordFile', 'tls', 'tlsCa', 'tlsCert', 'tlsKey', 'tlsServerName'],
+    flags: ['driverOption', 'user', 'passwordFile', 'tls', 'tlsCa', 'tlsCert', 'tlsKey', 'tlsServerName'],
     write: (plan) => redactOptions(plan.driverOptions),
     compared: 'each key',
     replay: { restore: driverOptionsInput },

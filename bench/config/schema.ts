@@ -359,6 +359,8 @@ const settings = {
   tls: z.union([z.boolean(), z.strictObject(tlsSettings)]).optional(),
   /** Options that are passed to the driver unchanged. */
   driverOptions: z.record(z.string(), z.unknown()).optional(),
+  /** Sets single options of the driver, and keeps its others. */
+  driverOption: z.union([z.record(name, z.unknown()), z.array(z.tuple([name, z.unknown()])).transform((pairs) => Object.fromEntries(pairs))]).optional(),
 };
 
 /** Aliases named after flags. Where a list is expected, a single element is accepted too. */

@@ -6,7 +6,7 @@ import type { BenchFlags } from './flags.js';
 const overflow = '597h';
 
 test.each<BenchFlags>([
-  { timeout: '169h' },
+  { timeout: overflow },
   { reportInterval: overflow },
   { rampUp: overflow },
   { thinkTime: overflow },
