@@ -10,6 +10,7 @@ import { concludeRun } from './judge/conclude-run.js';
 import type { WindowFigures } from './report/sinks/index.js';
 import { prepareRun } from './run/prepare-run.js';
 import { runBench as runPlan } from './run/run-bench.js';
+import { threadsOf } from './config/client-groups.js';
 
 /** The same keys as in a configuration file. The driver may also be a module URL or a `Driver` object. */
 export type EmbeddedConfig = Omit<BenchConfigInput, 'driver'> & {
@@ -74,8 +75,8 @@ async function prepare(given: EmbeddedConfig | string) {
   if (typeof driver === 'string') return prepareRun({ ...config, driver }, {});
   if (driver instanceof URL) return prepareRun({ ...config, driver: fileURLToPath(driver) }, {});
   const prepared = await prepareRun(config, {}, undefined, { driver });
-  const { threads, agents } = prepared.plan;
-  if (threads === 1 && agents === undefined) return prepared;
+  const { agents } = prepared.plan;
+  if (threadsOf(prepared.plan) === 1 && agents === undefined) return prepared;
   const message = 'a driver object can only run in the calling thread; pass the path of its module instead';
   throw new ConfigurationError([{ path: agents === undefined ? 'threads' : 'agents', message }]);
 }

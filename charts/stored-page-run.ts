@@ -7,6 +7,7 @@ import type { LatencyRow } from '../results/tables.js';
 import { describeFailover } from '../results/text/describe-failover.js';
 import { eventRows } from './event-rows.js';
 import { type HeatColumn, mergedHeat, type PageRun, type PageWindow } from './page/page-run.js';
+import { pageGroups } from './page-groups.js';
 
 /** `histograms` is keyed by the operation's label as used in file names. */
 export function storedPageRun(
@@ -23,6 +24,7 @@ export function storedPageRun(
     store: results?.target.description ?? 'unknown store',
     startedAt: results?.run.startedAt ?? '',
     operations: tables.operations.map(({ name }) => name),
+    ...(results && pageGroups(results.config, tables.operations.map(({ name }) => name))),
     phases: phasesOf(tables, windows),
     activity: 'ended',
     windows,
@@ -40,8 +42,9 @@ export function storedPageRun(
   };
 }
 
-export function loadText({ concurrentWorkers, mode }: NonNullable<RunTables['results']>['config']): string {
+export function loadText({ concurrentWorkers, mode, groups }: NonNullable<RunTables['results']>['config']): string {
   const workers = `${concurrentWorkers} ${concurrentWorkers === 1 ? 'worker' : 'workers'}`;
+  if (groups !== undefined) return `${workers}, groups ${Object.keys(groups).join(', ')}`;
   return `${workers}, ${mode === 'max' ? 'closed loop' : 'open loop'}`;
 }
 

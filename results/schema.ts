@@ -570,6 +570,8 @@ export const resultsSchema = z.object({
   cleanUp: z
     .object({ keyPrefix: z.string(), deleted: z.number().int(), problem: z.string().nullable() })
     .optional(),
+  /** One sentence for each producer whose streams, lists or keys could not be deleted. */
+  topicsLeft: z.array(z.string()).optional(),
   /** The error of a teardown command that failed. */
   teardownProblem: z.string().optional(),
   /** Files that are missing or truncated, for example because the disk was full. */

@@ -4,8 +4,8 @@ import type { Argv, CommandModule } from 'yargs';
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { redactCommand } from '../../platform/redact.js';
 import { formatDurationMs, formatEndpoint } from '../../results/text/formats.js';
-import type { BenchPlan } from '../config/bench-plan.js';
-import { groupsOf } from '../config/client-groups.js';
+import type { BenchPlan, GroupPlan } from '../config/bench-plan.js';
+import { groupsOf, hasGroups, threadsOf } from '../config/client-groups.js';
 import { declareFlags } from '../config/declare-flags.js';
 import {
   describeGroups,
@@ -84,7 +84,7 @@ function checkedText(checked: readonly CheckedPlan[]): string {
 
 type Row = readonly [name: string, ...texts: string[]];
 
-function loadRows(plan: BenchPlan): Row[] {
+function loadRows(plan: GroupPlan): Row[] {
   const { order, preload, keyPrefix, cleanUp } = plan;
   return [
     ['timeout', formatDurationMs(plan.timeoutMs)],
@@ -105,11 +105,11 @@ function loadRows(plan: BenchPlan): Row[] {
 
 function planLines(plan: BenchPlan): string[] {
   const { faults, verify, thresholds, setup, teardown } = plan;
-  const workers = `${describeWorkers(plan)} on ${counted(plan.threads, 'thread')}`;
+  const workers = `${describeWorkers(plan)} on ${counted(threadsOf(plan), 'thread')}`;
   const groups = describeGroups(plan);
   const rows: Row[] = [
     ['driver', [plan.driver, describeStore(plan)].filter((part) => part !== '').join(', ')],
-    ['load', [workers, ...(plan.groups ? [] : [describeMode(plan.mode)]), describePhases(plan)].join(', ')],
+    ['load', [workers, ...(hasGroups(plan) ? [] : [describeMode(plan.loads[0].settings.mode)]), describePhases(plan)].join(', ')],
     ...groupsOf(plan).flatMap(({ plan: own, role }, index): Row[] => [
       ['group', ...groups.slice(index, index + 1)],
       ...(role.isIdle ? [] : loadRows(own)),
@@ -142,7 +142,7 @@ function describeStore({ cluster, endpoints, store }: BenchPlan): string {
   return `bundled cluster: ${counted(nodes, 'node')}, ring of ${ringSize}, n=${n} r=${r} w=${w}, ${consistency}, ${data}`;
 }
 
-function describeOperations({ operations }: BenchPlan): string[] {
+function describeOperations({ operations }: GroupPlan): string[] {
   const sum = operations.reduce((total, { weight }) => total + weight, 0);
   return operations.map((one) => {
     const { name, weight, operation, command, steps, thinkTime, keyGenerator, valueGenerator } =

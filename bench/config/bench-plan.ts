@@ -15,7 +15,7 @@ import { type DefaultedSetting, defaultFlags, givenSettings, runFlags } from './
 import { faultContext, type PlannedCluster, readCluster, readLaunch } from './plan-cluster.js';
 import { connectionsProblems, planConnections } from './plan-connections.js';
 import { cleanUpProblems, readCommands } from './plan-data.js';
-import { planGroups } from './plan-groups.js';
+import { type Part, planGroups } from './plan-groups.js';
 import {
   defaultOperations,
   orderProblems,
@@ -32,15 +32,16 @@ import { withScanIndex } from './plan-scan-index.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfStore, type PlannedStore } from './plan-store.js';
 import { readThresholds } from './plan-thresholds.js';
-import type { BenchPlan } from './plan-types.js';
+import type { BenchPlan, GroupPlan } from './plan-types.js';
 import { planVerification, verificationProblems, withWriteOnceRate } from './plan-verification.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
 import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
 import { waitMsMax } from './time-schema.js';
+import { type FlatPlan, flatPlan, runOf } from './flat-plan.js';
 
-export type { BenchPlan, PlannedCluster };
+export type { BenchPlan, GroupPlan, PlannedCluster };
 
 /** The result of merging all configuration layers. */
 type Settings = Omit<BenchConfig, DefaultedSetting> & {
@@ -61,12 +62,9 @@ export function driverNameOf(...layers: (BenchConfigInput | undefined)[]): strin
   }, runFlags.driver.default);
 }
 
-/**
- * Merges the layers over the flag and driver defaults; later layers win. Throws a ConfigurationError that
- * lists every problem.
- */
-export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | undefined)[]): BenchPlan {
-  return resolveStorePlan(driver, undefined, layers);
+/** Like `resolveStorePlan`, for a caller that only reads settings and runs nothing. */
+export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | undefined)[]): FlatPlan {
+  return flatPlan(resolveStorePlan(driver, undefined, layers));
 }
 
 /** Whether rkv starts the store of this plan. */
@@ -74,23 +72,27 @@ export function startsStore({ cluster, store }: Pick<BenchPlan, 'cluster' | 'sto
   return cluster !== undefined || store?.launch !== undefined;
 }
 
-/** Like `resolveBenchPlan`, for the store that `--store` selected. */
+/**
+ * Merges the layers over the flag and driver defaults; later layers win. `store` is what `--store` selected. Throws a
+ * ConfigurationError that lists every problem.
+ */
 export function resolveStorePlan(
   driver: Driver,
   store: PlannedStore | undefined,
   layers: readonly (BenchConfigInput | undefined)[],
 ): BenchPlan {
-  const resolve = (own: typeof layers): BenchPlan => resolveLoad(driver, store, own);
+  const resolve = (merged: typeof layers, part: Part): GroupPlan => resolveLoad(driver, store, merged, part);
   return layers.some((layer) => layer?.groups !== undefined)
     ? planGroups(driver, layers, resolve)
-    : resolve(layers);
+    : runOf(resolve(layers, 'load'));
 }
 
 function resolveLoad(
   driver: Driver,
   store: PlannedStore | undefined,
   layers: readonly (BenchConfigInput | undefined)[],
-): BenchPlan {
+  part: Part,
+): GroupPlan {
   const problems: ConfigurationProblem[] = [];
   const settings = mergeLayers(driver, layers, problems);
   for (const path of ['stores', 'vary', 'repeats'] as const)
@@ -103,7 +105,7 @@ function resolveLoad(
   const address = isLaunched
     ? { endpoints: [{ host: '127.0.0.1', port: 0 }], settings: {} }
     : readEndpoints(settings.endpoints, driver, problems);
-  const plan: BenchPlan = {
+  const plan: GroupPlan = {
     driver: driver.name,
     ...planLoad(settings, cluster !== undefined, problems),
     serverMetrics: settings.serverMetrics,
@@ -130,7 +132,8 @@ function resolveLoad(
     ...givenSettings(settings),
   };
   plan.driverOptions = withScanIndex(plan, driver);
-  plan.preload = readPreload(settings, plan, driver, problems);
+  const preload = { preload: settings.preload, isInherited: part === 'load with an inherited preload' };
+  if (part !== 'defaults') plan.preload = readPreload(preload, plan, driver, problems);
   for (const path of ['setup', 'teardown'] as const) {
     const commands = readCommands(path, settings, driver, problems);
     if (commands !== undefined) plan[path] = commands;
@@ -141,7 +144,7 @@ function resolveLoad(
     ...orderProblems(plan.order, operations, driver),
     ...waitProblems(plan),
     ...agentsProblems(plan),
-    ...connectionsProblems(plan, driver),
+    ...(part === 'defaults' ? [] : [...workersProblems(plan), ...connectionsProblems(plan, driver)]),
     ...recordProblems(plan),
     ...cleanUpProblems(plan, driver),
   );
@@ -293,9 +296,8 @@ function readDriverOptions(
 }
 
 /** Rejects settings that do not work with remote agents. */
-function agentsProblems(plan: BenchPlan): ConfigurationProblem[] {
+function agentsProblems(plan: GroupPlan): ConfigurationProblem[] {
   if (plan.agents === undefined) return [];
-  const { count } = plan.agents;
   const messages: string[] = [];
   if (plan.cluster !== undefined)
     messages.push(
@@ -305,24 +307,26 @@ function agentsProblems(plan: BenchPlan): ConfigurationProblem[] {
     messages.push(
       'a store that rkv starts can only be reached from this machine; give the URL of one that all agents reach',
     );
-  if (plan.concurrentWorkers < count)
-    messages.push(
-      `${count} agents need at least as many workers, and there are ${plan.concurrentWorkers}; raise --workers`,
-    );
   if (plan.sequentialIntStateDir !== undefined)
     messages.push('agents do not save state, so sequences cannot be continued; remove sequentialIntStateDir');
   return messages.map((message) => ({ path: 'agents', message }));
 }
 
+function workersProblems({ agents, concurrentWorkers }: GroupPlan): ConfigurationProblem[] {
+  if (agents === undefined || concurrentWorkers >= agents.count) return [];
+  const message = `${agents.count} agents need at least as many workers, and there are ${concurrentWorkers}; raise --workers`;
+  return [{ path: 'agents', message }];
+}
+
 /** A recording stores only keys and sizes, so it cannot reproduce custom commands. */
-function recordProblems({ record, operations }: BenchPlan): ConfigurationProblem[] {
+function recordProblems({ record, operations }: GroupPlan): ConfigurationProblem[] {
   if (!record || operations.every(({ command }) => command === undefined)) return [];
   const message =
     'cannot record custom commands; remove it (rkv bench replay regenerates them from the seed)';
   return [{ path: 'record', message }];
 }
 
-function algorithmProblems({ randomAlgorithm }: BenchPlan): ConfigurationProblem[] {
+function algorithmProblems({ randomAlgorithm }: GroupPlan): ConfigurationProblem[] {
   const known: readonly string[] = randomAlgorithms;
   if (known.includes(randomAlgorithm)) return [];
   const expected = `one of ${known.join(', ')}`;
@@ -330,7 +334,7 @@ function algorithmProblems({ randomAlgorithm }: BenchPlan): ConfigurationProblem
   return [{ path: 'randomAlgorithm', message, found: randomAlgorithm, expected }];
 }
 
-function intervalProblems({ reportIntervalMs, durationMs }: BenchPlan): ConfigurationProblem[] {
+function intervalProblems({ reportIntervalMs, durationMs }: GroupPlan): ConfigurationProblem[] {
   const path = 'reportInterval';
   if (reportIntervalMs < 10) return [{ path, message: 'must be at least 10ms' }];
   if (!Number.isFinite(durationMs) || durationMs / reportIntervalMs <= windowsMax) return [];
@@ -338,7 +342,7 @@ function intervalProblems({ reportIntervalMs, durationMs }: BenchPlan): Configur
 }
 
 /** Random faults are spread over the whole run, so they can be later than any time in the configuration. */
-function lateFaultProblems({ faults }: BenchPlan): ConfigurationProblem[] {
+function lateFaultProblems({ faults }: GroupPlan): ConfigurationProblem[] {
   if (faults.every(({ atMs }) => atMs <= waitMsMax)) return [];
   const message = `must start within the first ${formatDurationMs(waitMsMax)} of the run; give the random faults a duration`;
   return [{ path: 'faults', message }];

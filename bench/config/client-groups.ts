@@ -1,10 +1,14 @@
-// The client groups of a plan. A group stores only the settings that it owns, and `groupsOf` combines them with the
-// run's into an ordinary plan. A command that changes the run's duration or store therefore changes every group's.
+// The client groups of a plan. A load stores only the settings that it owns, and `groupsOf` combines them with the
+// run's into a `GroupPlan`. A command that changes the run's duration or store therefore changes every group's.
 
 import { createHash } from 'node:crypto';
 import type { Annotation } from '../../results/schema.js';
 import { deliverOperation, isConsumer } from './delivery.js';
-import { type BenchPlan, groupFields, type PlannedGroup } from './plan-types.js';
+import type { BenchPlan, GroupPlan, LoadSettings, PlannedLoad } from './plan-types.js';
+import { type PlannedOperation } from './plan-operations.js';
+import { isConstant } from '../workload/schedule/index.js';
+
+export type LoadRole = 'requests' | 'produce' | 'consume' | 'idle';
 
 /** What a group's threads do differently from those of an ordinary run. */
 export interface GroupRole {
@@ -19,12 +23,13 @@ export interface ClientGroup {
   /** Empty for the only group of a run without `groups`. */
   readonly name: string;
   /** The time before the group starts is this plan's warm-up. */
-  readonly plan: BenchPlan;
+  readonly plan: GroupPlan;
   readonly role: GroupRole;
   /** The names of the group's operations in the results, and the position of the first in the run's list. */
   readonly operations: readonly string[];
   readonly firstOperation: number;
   readonly firstThread: number;
+  readonly firstWorker: number;
   /** Whether the group misses a part of the run's measured phase. */
   readonly isPartTime: boolean;
 }
@@ -35,62 +40,131 @@ const connectOperation = 'connect';
 export const unsentOperations = [{ name: 'get', weight: 1 }];
 
 /** Returns the operations that a group's threads report after those of its mix. Only their failures count in totals. */
-export function asideOf(group: {
-  reconnectAfter?: number | undefined;
-  load?: PlannedGroup['load'];
-}): string[] {
-  const { reconnectAfter, load } = group;
-  if (isConsumer(load?.delivery)) return [deliverOperation];
+export function asideOf({ reconnectAfter, settings }: { reconnectAfter?: number | undefined; settings?: LoadSettings }): string[] {
+  if (isConsumer(settings?.delivery)) return [deliverOperation];
   return reconnectAfter === undefined ? [] : [connectOperation];
 }
 
 /** Returns the names in the results of all operations that `asideOf` lists. */
-export function asideNames({ groups = [] }: BenchPlan): string[] {
-  return groups.flatMap((group) => asideOf(group).map((name) => `${group.name}.${name}`));
+export function asideNames({ loads }: BenchPlan): string[] {
+  return loads.flatMap((load) => asideOf(load).map((name) => `${load.name}.${name}`));
+}
+
+/** Whether the loads have names. This decides how they are described, and not how they run. */
+export function hasGroups({ loads }: BenchPlan): boolean {
+  return loads[0].name !== '';
+}
+
+export function roleOf({ operations, delivery }: LoadSettings): LoadRole {
+  if (delivery !== undefined) return isConsumer(delivery) ? 'consume' : 'produce';
+  return operations.length === 0 ? 'idle' : 'requests';
+}
+
+export function threadsOf({ loads }: BenchPlan): number {
+  return loads.reduce((sum, { settings }) => sum + settings.threads, 0);
+}
+
+/** Returns the operations of all loads, under their names in the results. */
+export function operationsOf({ loads }: BenchPlan): PlannedOperation[] {
+  return loads.flatMap(reportedOperations);
+}
+
+export function operationNames(plan: BenchPlan): string[] {
+  return operationsOf(plan).map(({ name }) => name);
+}
+
+function reportedOperations(load: PlannedLoad): PlannedOperation[] {
+  const { operations, outcomes } = load.settings;
+  if (load.name === '') return operations;
+  return [
+    ...operations.map((operation) => ({
+      ...operation,
+      name: `${load.name}.${operation.name}`,
+      ...(!operation.command && !operation.steps && { operation: operation.operation ?? operation.name }),
+      ...(outcomes && { outcomes: { ...outcomes, ...operation.outcomes } }),
+    })),
+    ...asideOf(load).map((name) => ({ name: `${load.name}.${name}`, weight: 0 })),
+  ];
+}
+
+/** What some loads amount to together. */
+export interface WholeLoad {
+  readonly concurrentWorkers: number;
+  readonly threads: number;
+  /** The longest timeout. */
+  readonly timeoutMs: number;
+  /** Whether every request follows a schedule, and whether their total rate is planned to stay the same. */
+  readonly isOpen: boolean;
+  readonly isConstant: boolean;
+  /** Whether any response times can differ from service times. */
+  readonly hasServiceTimes: boolean;
+}
+
+export function wholeLoad(loads: readonly GroupPlan[]): WholeLoad {
+  const sending = loads.filter(({ operations }) => operations.length > 0);
+  const isOpen = sending.length > 0 && sending.every(({ mode }) => mode.kind === 'rate');
+  return {
+    concurrentWorkers: loads.reduce((sum, load) => sum + load.concurrentWorkers, 0),
+    threads: loads.reduce((sum, load) => sum + load.threads, 0),
+    timeoutMs: Math.max(...loads.map(({ timeoutMs }) => timeoutMs)),
+    isOpen,
+    // A closed loop takes whatever capacity the others leave.
+    isConstant: !isOpen || sending.every(isConstantLoad),
+    hasServiceTimes: loads.some(({ mode, retries }) => mode.kind === 'rate' || retries.max > 0),
+  };
+}
+
+export function isConstantLoad({ trace, mode }: GroupPlan): boolean {
+  return trace === undefined && (mode.kind === 'max' || isConstant(mode.schedule.profile));
+}
+
+export function groupPlans(plan: BenchPlan): GroupPlan[] {
+  return plan.loads.map((load) => planOf(load, plan));
 }
 
 export function groupsOf(plan: BenchPlan): ClientGroup[] {
-  let [firstOperation, firstThread] = [0, 0];
-  if (plan.groups === undefined) {
-    const operations = plan.operations.map(({ name }) => name);
-    return [{ name: '', plan, role: {}, operations, firstOperation, firstThread, isPartTime: false }];
-  }
-  return plan.groups.map((group) => {
-    const { name, load, startMs = 0, durationMs = plan.durationMs - startMs } = group;
-    const own = [...load.operations.map((one) => one.name), ...asideOf(group)];
-    const found: ClientGroup = {
+  let [firstOperation, firstThread, firstWorker] = [0, 0, 0];
+  return plan.loads.map((load) => {
+    const { name, settings, startMs = 0, durationMs = plan.durationMs - startMs } = load;
+    const group: ClientGroup = {
       name,
-      plan: planOf(group, plan),
-      role: roleOf(group, plan),
-      operations: own.map((operation) => `${name}.${operation}`),
+      plan: planOf(load, plan),
+      role: threadRole(load, plan),
+      operations: reportedOperations(load).map((operation) => operation.name),
       firstOperation,
       firstThread,
+      firstWorker,
       isPartTime: durationMs < plan.durationMs,
     };
-    firstOperation += own.length;
-    firstThread += load.threads;
-    return found;
+    firstOperation += group.operations.length;
+    firstThread += settings.threads;
+    firstWorker += settings.concurrentWorkers;
+    return group;
   });
 }
 
-function planOf({ name, load, startMs, durationMs }: PlannedGroup, run: BenchPlan): BenchPlan {
-  const { groups: _, setup: _setup, teardown: _teardown, ...inherited } = run;
-  for (const field of groupFields) delete (inherited as Partial<BenchPlan>)[field];
+function planOf(load: PlannedLoad, plan: BenchPlan): GroupPlan {
+  const { name, settings, startMs, durationMs } = load;
+  const { loads: _, groupDefaults: _defaults, ...run } = plan;
+  if (name === '') return { ...run, ...settings };
+  const { setup: _setup, teardown: _teardown, verify, ...inherited } = run;
+  const isVerified = verify !== undefined && roleOf(settings) === 'requests';
   return {
     ...inherited,
     randomSeed: seedOf(name, run.randomSeed),
-    ...load,
+    ...settings,
     warmUpMs: run.warmUpMs + (startMs ?? 0),
     durationMs: durationMs ?? run.durationMs - (startMs ?? 0),
     coolDownMs: durationMs === undefined ? run.coolDownMs : 0,
     thresholds: [],
+    verify: isVerified ? { ...verify, ...(name !== verify.group && { writeOnceRate: 0 }) } : undefined,
   };
 }
 
-function roleOf({ load, startMs, reconnectAfter }: PlannedGroup, run: BenchPlan): GroupRole {
+function threadRole({ settings, startMs, reconnectAfter }: PlannedLoad, run: BenchPlan): GroupRole {
   return {
     ...(startMs !== undefined && { startMs: run.warmUpMs + startMs }),
-    ...(load.operations.length === 0 && { isIdle: true }),
+    ...(settings.operations.length === 0 && { isIdle: true }),
     ...(reconnectAfter !== undefined && { reconnectAfter }),
   };
 }
@@ -104,11 +178,6 @@ function seedOf(name: string, [a, b, c]: BenchPlan['randomSeed']): BenchPlan['ra
 /** Returns a group's measured phase on the run's clock. */
 export function periodOf({ plan }: ClientGroup): { fromMs: number; toMs: number } {
   return { fromMs: plan.warmUpMs, toMs: plan.warmUpMs + plan.durationMs };
-}
-
-/** Whether the response times of any group can differ from its service times. */
-export function hasServiceTimes(run: BenchPlan): boolean {
-  return groupsOf(run).some(({ plan }) => plan.mode.kind === 'rate' || plan.retries.max > 0);
 }
 
 /** Returns the periods that charts shade, as far as they lie before `endMs`. */
@@ -126,11 +195,21 @@ export async function withDriverOptions(
   plan: BenchPlan,
   resolve: (load: Pick<BenchPlan, 'driverOptions' | 'endpoints'>) => Promise<BenchPlan['driverOptions']>,
 ): Promise<BenchPlan> {
-  const groups = await Promise.all(
-    (plan.groups ?? []).map(async (group) => ({
-      ...group,
-      load: { ...group.load, driverOptions: await resolve({ ...plan, ...group.load }) },
-    })),
+  const options = await Promise.all(
+    plan.loads.map(({ settings }) => settings.driverOptions && resolve({ ...plan, ...settings })),
   );
-  return { ...plan, driverOptions: await resolve(plan), ...(plan.groups && { groups }) };
+  const resolved = withLoads(plan, (_, index) => options[index] && { driverOptions: options[index] });
+  return { ...resolved, driverOptions: await resolve(plan) };
+}
+
+/** Returns the plan with changes to the settings of each load. */
+export function withLoads(
+  plan: BenchPlan,
+  changesOf: (settings: LoadSettings, index: number) => Partial<PlannedLoad['settings']> | undefined,
+): BenchPlan {
+  const [first, ...others] = plan.loads.map((load, index) => ({
+    ...load,
+    settings: { ...load.settings, ...changesOf(load.settings, index) },
+  }));
+  return { ...plan, loads: [first!, ...others] };
 }

@@ -3,13 +3,15 @@ import { counted } from '../../results/format.js';
 import { formatDurationMs, formatEndpoint } from '../../results/text/formats.js';
 import type { OperationOrder } from '../workload/generators/index.js';
 import { isConstant, type LoadMode } from '../workload/schedule/index.js';
-import type { BenchPlan } from './bench-plan.js';
+import type { BenchPlan, LoadSettings, RunSettings } from './plan-types.js';
+import { groupPlans, hasGroups, roleOf } from './client-groups.js';
 
 /** Returns text such as `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */
-export function describeLoad(plan: BenchPlan): string {
-  if (plan.groups !== undefined) return `${describePhases(plan)}, groups ${describeGroups(plan).join(', ')}`;
-  const workers = describeWorkers(plan);
-  const mix = plan.operations.map((one) => describeOperation(one, plan)).join(' / ');
+export function describeLoad(run: BenchPlan): string {
+  if (hasGroups(run)) return `${describePhases(run)}, groups ${describeGroups(run).join(', ')}`;
+  const plan = groupPlans(run)[0]!;
+  const workers = describeWorkers(run);
+  const mix = describeMix(plan);
   if (plan.trace !== undefined) {
     const { entries, file, speed } = plan.trace;
     const seconds = (entries.offsetUs.at(-1)! / 1e6 / speed).toFixed(1);
@@ -20,14 +22,15 @@ export function describeLoad(plan: BenchPlan): string {
 }
 
 /** Returns text such as `report (1 worker, 1/s, constant arrivals, from 20s, for 20s)` for each group. */
-export function describeGroups({ groups = [] }: BenchPlan): string[] {
-  return groups.map(({ name, load, startMs, durationMs, reconnectAfter }) => {
+export function describeGroups({ loads }: BenchPlan): string[] {
+  return loads.filter(({ name }) => name !== '').map(({ name, settings: load, startMs, durationMs, reconnectAfter }) => {
     const parts = [
       counted(load.concurrentWorkers, 'worker'),
       ...(load.delivery
         ? [load.delivery.from === name ? `produces ${load.delivery.via}` : `consumes ${load.delivery.from}`]
         : []),
       ...(load.operations.length > 0 ? [describeMode(load.mode)] : load.delivery ? [] : ['sends nothing']),
+      ...(roleOf(load) === 'requests' ? [describeMix(load)] : []),
       ...(startMs === undefined ? [] : [`from ${formatDurationMs(startMs)}`]),
       ...(durationMs === undefined ? [] : [`for ${formatDurationMs(durationMs)}`]),
       ...(reconnectAfter === undefined ? [] : [`reconnects after ${counted(reconnectAfter, 'operation')}`]),
@@ -38,23 +41,25 @@ export function describeGroups({ groups = [] }: BenchPlan): string[] {
 }
 
 /** Returns text such as `10 workers`. If the run ends during ramp-up, it says how many workers start. */
-export function describeWorkers({
-  concurrentWorkers: all,
-  mode,
-  warmUpMs,
-  durationMs,
-  coolDownMs,
-}: BenchPlan): string {
-  const rampUpMs = (mode.kind === 'max' ? mode.rampUpMs : undefined) ?? 0;
-  const started = Math.ceil((all * (warmUpMs + durationMs + coolDownMs)) / rampUpMs);
+export function describeWorkers(plan: BenchPlan): string {
+  let [all, started] = [0, 0];
+  for (const { concurrentWorkers: workers, mode, warmUpMs, durationMs, coolDownMs } of groupPlans(plan)) {
+    const rampUpMs = (mode.kind === 'max' ? mode.rampUpMs : undefined) ?? 0;
+    all += workers;
+    started += Math.min(workers, Math.ceil((workers * (warmUpMs + durationMs + coolDownMs)) / rampUpMs));
+  }
   if (started < all) return `${started} of ${all} workers (the run ends within its ramp-up)`;
   return all === 1 ? '1 worker' : `${all} workers`;
 }
 
+function describeMix(load: LoadSettings): string {
+  return load.operations.map((operation) => describeOperation(operation, load)).join(' / ');
+}
+
 /** Returns text such as `add 3 (http_409 is ok)`. */
 function describeOperation(
-  { name, weight, outcomes }: BenchPlan['operations'][number],
-  plan: BenchPlan,
+  { name, weight, outcomes }: LoadSettings['operations'][number],
+  plan: LoadSettings,
 ): string {
   const rules = Object.entries({ ...plan.outcomes, ...outcomes }).map(
     ([reply, kind]) => `${reply} is ${kind}`,
@@ -62,7 +67,7 @@ function describeOperation(
   return `${name} ${weight}${rules.length === 0 ? '' : ` (${rules.join(', ')})`}`;
 }
 
-export function describePhases(plan: BenchPlan): string {
+export function describePhases(plan: RunSettings): string {
   const { warmUpMs, warmsUntilSteady, durationMs, operationsMax, coolDownMs } = plan;
   const warmUp = warmsUntilSteady === true ? 'until the servers are steady' : formatDurationMs(warmUpMs);
   const phases = [

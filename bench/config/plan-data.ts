@@ -55,7 +55,7 @@ export function readCommands(
 }
 
 /** Warns when the setup changes its own SQL session, which the load does not share. */
-export function setupNotes({ setup = [] }: WholePlan, { takesCommands }: Driver): string[] {
+export function setupNotes({ setup = [] }: Pick<PlannedData, 'setup'>, { takesCommands }: Driver): string[] {
   const commands = setup.map(({ written }) => written);
   const warning = isSqlDialect(takesCommands) ? setupSessionWarning(commands, takesCommands) : undefined;
   return warning === undefined ? [] : [`${warning.message}.`];

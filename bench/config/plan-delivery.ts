@@ -3,7 +3,7 @@
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { type PlannedDelivery, sendOperation } from './delivery.js';
 import type { Driver } from './driver.js';
-import type { PlannedGroup } from './plan-types.js';
+import type { PlannedLoad } from './plan-types.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
 
 type WrittenGroup = NonNullable<BenchConfigInput['groups']>[string];
@@ -73,7 +73,7 @@ function consumerRules(group: GivenGroup, groups: readonly GivenGroup[], driver:
   const isQueue = driver.delivery?.[via ?? '']?.promises?.audience === 'one';
   const first = groups.find(({ parsed }) => parsed.consume === consume)!;
   return [
-    ['consume', via === undefined, `"${consume}" is not a group with produce and a rate above 0; name one`],
+    ['consume', via === undefined, `"${consume}" is not a group with produce; name one`],
     [
       'consume',
       via === 'list' && first !== group,
@@ -123,19 +123,19 @@ export function asOrdinaryGroup(
 
 /** Gives each planned producer and consumer its `delivery`. */
 export function withDeliveries(
-  planned: readonly PlannedGroup[],
+  planned: readonly PlannedLoad[],
   given: readonly GivenGroup[],
   problems: ConfigurationProblem[],
-): PlannedGroup[] {
+): PlannedLoad[] {
   const parsedOf = (group: string): ParsedGroup => given.find(({ name }) => name === group)!.parsed;
   return planned.map((group) => {
-    const { name, load } = group;
+    const { name, settings } = group;
     const { consume: from = name } = parsedOf(name);
     const { produce: via, topics = 1 } = parsedOf(from);
-    const producer = planned.find((other) => other.name === from)?.load;
+    const producer = planned.find((other) => other.name === from)?.settings;
     if (via === undefined || producer === undefined) return group;
     const { concurrentWorkers: producerWorkers, threads: producerThreads } = producer;
-    const [others, what] = from === name ? [topics, 'topics'] : [load.concurrentWorkers, 'consumers'];
+    const [others, what] = from === name ? [topics, 'topics'] : [settings.concurrentWorkers, 'consumers'];
     const tooMany = `${producerWorkers} producers times ${others} ${what} exceeds ${pairsMax}; use fewer`;
     problems.push(
       ...problemsOf(name, [
@@ -148,6 +148,6 @@ export function withDeliveries(
       ]),
     );
     const delivery: PlannedDelivery = { via, topics, from, group: name, producerWorkers, producerThreads };
-    return { ...group, load: { ...load, delivery } };
+    return { ...group, settings: { ...settings, delivery } };
   });
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { redisDriver } from '../../drivers/redis/redis.js';
-import { resolveBenchPlan } from './bench-plan.js';
+import { resolveStorePlan } from './bench-plan.js';
 import { groupsOf } from './client-groups.js';
 import { configOf } from './recorded-settings.js';
 import { redactPlan } from './redact-plan.js';
@@ -10,7 +10,7 @@ import { workloadHash } from './workload-hash.js';
 const reads = { rate: 100, operations: { get: 1 } };
 const report = { rate: 1, workers: 1, start: '2s', duration: '3s', commands: { keys: 'KEYS *' } };
 const planOf = (...layers: BenchConfigInput[]) =>
-  resolveBenchPlan(redisDriver, { duration: '10s', groups: { reads, report } }, ...layers);
+  resolveStorePlan(redisDriver, undefined, [{ duration: '10s', groups: { reads, report } }, ...layers]);
 
 test('a group inherits the top level, and its times count from the end of the warm-up', () => {
   const [first, second] = groupsOf(planOf({ workers: 7, warmUp: '1s', coolDown: '1s', preload: true }));
@@ -62,7 +62,18 @@ test.each<[BenchConfigInput, RegExp]>([
   [{ groups: { reads: { endpoint: 'postgres://127.0.0.1:1/x' } } }, /another driver/],
   [{ groups: { reads: { rate: 0 }, report: { rate: 0 } } }, /no group sends/],
   [{ groups: { reads: { reconnectAfter: 1, connections: 'shared' } } }, /must be per-worker/],
-  [{ verify: true }, /verify.*cannot be combined with groups/],
+  [{ verify: true }, /group report: cannot check the operation "keys"/],
+[{ verify: true, groups: { a: {}, b: { endpoint: 'redis://127.0.0.1:1' } } }, /may write to different stores/],
 ])('rejects %j', (layer, message) => {
   expect(() => planOf(layer)).toThrow(message);
+});
+
+test('a producer at rate 0 is left out with its consumers', () => {
+  const plan = planOf({ groups: { feed: { produce: 'pubsub', rate: 0 }, readers: { consume: 'feed' } } });
+  expect(plan.loads.map(({ name }) => name)).toEqual(['reads', 'report']);
+});
+
+test("the run's preload does not overwrite the counters of a group", () => {
+  const plan = planOf({ preload: true, groups: { count: { commands: { add: 'INCR {key}' } } } });
+  expect(plan.loads.at(-1)!.settings.preload).toBeUndefined();
 });

@@ -1,11 +1,10 @@
 // Plans a run with client groups. Each group is resolved like a run of its own, with its settings as the last layers, so
-// it is validated by the same rules. The run's plan then describes all groups together.
+// it is validated by the same rules.
 
 import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { formatDurationMs } from '../../results/text/formats.js';
 import { needProxy } from '../faults/planned-fault.js';
-import { isConstant, type LoadMode, startRate } from '../workload/schedule/index.js';
-import { asideOf, groupsOf } from './client-groups.js';
+import { asideOf, groupsOf, operationsOf } from './client-groups.js';
 import { readLayer } from './config-layer.js';
 import type { Driver } from './driver.js';
 import {
@@ -16,21 +15,27 @@ import {
   withDeliveries,
 } from './plan-delivery.js';
 import { readThresholds } from './plan-thresholds.js';
-import { type BenchPlan, groupFields, type PlannedGroup } from './plan-types.js';
+import type { BenchPlan, GroupPlan, PlannedLoad } from './plan-types.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
 import { driverOfUrl } from './store-url.js';
 import { workloadConfig } from './workloads.js';
+import { splitPlan } from './flat-plan.js';
+import { withWriteOnceRate } from './plan-verification.js';
+import { planGroupVerification } from './plan-group-verification.js';
 
 type Layer = BenchConfigInput | undefined;
 type ParsedGroup = NonNullable<BenchConfig['groups']>[string];
+
+/** What some layers describe. The top level of a configuration with groups only supplies `defaults`. */
+export type Part = 'load' | 'load with an inherited preload' | 'defaults';
 
 interface Planning {
   readonly driver: Driver;
   /** The layers without their groups. */
   readonly layers: readonly Layer[];
   /** The plan of the top level alone. */
-  readonly run: BenchPlan;
-  resolve(layers: readonly Layer[]): BenchPlan;
+  readonly run: GroupPlan;
+  resolve(layers: readonly Layer[], part: Part): GroupPlan;
 }
 
 /** Every group has a thread of its own, and is compared with every other. */
@@ -42,6 +47,8 @@ const reservedNames = ['all', 'response', 'service'];
 /** These settings are checked once, for the whole run. */
 const ofWholeRun: BenchConfigInput = { thresholds: [], verify: false, record: false };
 
+const noSender = 'no group sends operations; give one operations and a rate above 0';
+
 /** Throws a ConfigurationError that lists every problem. `resolve` plans a run without groups. */
 export function planGroups(driver: Driver, given: readonly Layer[], resolve: Planning['resolve']): BenchPlan {
   const read = given.map((layer) => readLayer(layer ?? {}, ''));
@@ -49,24 +56,32 @@ export function planGroups(driver: Driver, given: readonly Layer[], resolve: Pla
   if (problems.length > 0) throw new ConfigurationError(problems);
   const configs = read.map(({ config }) => config);
   const top: Partial<BenchConfig> = Object.assign({}, ...configs);
-  const active = givenGroups(given, configs).filter(({ parsed }) => parsed.rate !== 0);
+  const active = activeGroups(givenGroups(given, configs));
   const layers = given.map((layer) => layer && without(layer, ['groups']));
   problems.push(...unsupportedProblems(top), ...deliveryProblems(active, driver));
   if (problems.length > 0) throw new ConfigurationError(problems);
   const duration = `${top.duration ?? runDurationMs(active, top)}ms`;
-  // The top level only supplies defaults, so its own workers need not suffice for its agents and connections.
-  const unloaded = { preload: false, workers: 65_536, duration };
-  const run = resolve([...layers, ofWholeRun, unloaded]);
+  const run = resolve([...layers, ofWholeRun, { duration }], 'defaults');
   const planning = { driver, layers, run, resolve };
   const ordinary = active.map((group) => asOrdinaryGroup(group, active, driver));
   const planned = ordinary.flatMap((group) => planGroup(group, planning, problems) ?? []);
-  const groups = withDeliveries(planned, active, problems);
-  if (problems.length === 0) problems.push(...togetherProblems(groups, run, top));
+  const [first, ...others] = withDeliveries(planned, active, problems);
   if (problems.length > 0) throw new ConfigurationError(problems);
-  const plan = combined(run, groups);
-  plan.thresholds = readThresholds(top.thresholds ?? [], plan, problems);
+  if (first === undefined) throw new ConfigurationError([{ path: 'groups', message: noSender }]);
+  const defaults = splitPlan(run);
+  const plan: BenchPlan = { ...defaults.run, loads: [first, ...others], groupDefaults: defaults.settings };
+  problems.push(...togetherProblems(plan, top));
+  const verify = configs.reduce<BenchConfig['verify']>((below, config) => withWriteOnceRate(config.verify, below) ?? below, undefined);
+  plan.verify = planGroupVerification(verify, plan, driver, problems);
+  plan.thresholds = readThresholds(top.thresholds ?? [], { operations: operationsOf(plan), groups: plan.loads }, problems);
   if (problems.length > 0) throw new ConfigurationError(problems);
   return plan;
+}
+
+/** A rate of 0 leaves a group out, and with a producer its consumers. */
+function activeGroups(groups: readonly GivenGroup[]): GivenGroup[] {
+  const silent = groups.filter(({ parsed }) => parsed.rate === 0 && parsed.produce).map(({ name }) => name);
+  return groups.filter(({ parsed }) => parsed.rate !== 0 && !silent.includes(parsed.consume ?? ''));
 }
 
 function givenGroups(given: readonly Layer[], configs: readonly Partial<BenchConfig>[]): GivenGroup[] {
@@ -106,7 +121,6 @@ function runDurationMs(groups: readonly GivenGroup[], { mode }: Partial<BenchCon
 
 function unsupportedProblems(top: Partial<BenchConfig>): ConfigurationProblem[] {
   const rules: [path: string, isSet: unknown, why: string][] = [
-    ['verify', top.verify, 'verify each load in a run without groups'],
     ['record', top.record, 'the same configuration and seed generate the same operations again'],
     ['maxOperations', top.maxOperations, 'give the run or a group a duration'],
     ['duration', top.duration === Number.POSITIVE_INFINITY, 'give the run a finite duration'],
@@ -121,12 +135,12 @@ function planGroup(
   group: GivenGroup,
   planning: Planning,
   problems: ConfigurationProblem[],
-): PlannedGroup | undefined {
+): PlannedLoad | undefined {
   const { name, parsed } = group;
   const { start, reconnectAfter, randomSeed } = parsed;
   const durationMs = durationOf(group);
   const found = groupProblems(group, planning);
-  let plan: BenchPlan | undefined;
+  let plan: GroupPlan | undefined;
   try {
     if (found.length === 0) plan = resolveGroup(group, planning);
   } catch (error) {
@@ -142,13 +156,11 @@ function planGroup(
     ...found.map((one) => ({ ...one, path: ['groups', name, one.path].filter(Boolean).join('.') })),
   );
   if (plan === undefined) return undefined;
-  const load = Object.fromEntries(
-    groupFields.flatMap((field) => (field in plan ? [[field, plan[field]]] : [])),
-  );
   return {
     name,
-    load: {
-      ...(load as unknown as PlannedGroup['load']),
+    settings: {
+      ...splitPlan(plan).settings,
+      driverOptions: plan.driverOptions,
       threads: Math.min(plan.threads * (planning.run.agents?.count ?? 1), plan.concurrentWorkers),
       ...(isIdle(parsed) && { operations: [], mode: { kind: 'max', thinkTime: null } }),
       ...(endpointsOf(parsed) && { endpoints: plan.endpoints }),
@@ -160,7 +172,7 @@ function planGroup(
   };
 }
 
-function resolveGroup({ written, parsed }: GivenGroup, { layers, run, resolve }: Planning): BenchPlan {
+function resolveGroup({ written, parsed }: GivenGroup, { layers, run, resolve }: Planning): GroupPlan {
   const { workload, keyPrefix = run.keyPrefix, start, preload } = parsed;
   const named = workload === undefined ? undefined : workloadConfig(workload, keyPrefix);
   const own = written.map((layer): Layer => {
@@ -175,19 +187,12 @@ function resolveGroup({ written, parsed }: GivenGroup, { layers, run, resolve }:
     hasOwnConnections(parsed) ? { connections: 'per-worker' } : undefined,
     named,
     ...own,
+    parsed.driverOptions && { driverOption: parsed.driverOptions },
     { ...ofWholeRun, faults: [], duration: `${run.durationMs}ms` },
     // A late group has no warm-up, so its rate profile begins when it does.
     start === undefined ? undefined : { warmUp: 0 },
   ];
-  try {
-    return resolve(all);
-  } catch (error) {
-    // The run's `preload` applies to the groups that have records to load.
-    const isOfPreload =
-      error instanceof ConfigurationError && error.problems.every(({ path }) => path === 'preload');
-    if (!isOfPreload || preload !== undefined) throw error;
-    return resolve([...all, { preload: false }]);
-  }
+  return resolve(all, preload === undefined ? 'load with an inherited preload' : 'load');
 }
 
 function isIdle({ operations }: ParsedGroup): boolean {
@@ -257,14 +262,14 @@ function groupProblems(group: GivenGroup, { driver, run }: Planning): Configurat
 }
 
 function togetherProblems(
-  groups: PlannedGroup[],
   run: BenchPlan,
   { preload }: Partial<BenchConfig>,
 ): ConfigurationProblem[] {
-  const sending = groupsOf({ ...run, groups }).filter(({ role }) => !role.isIdle);
+  const groups = groupsOf(run);
+  const sending = groups.filter(({ role }) => !role.isIdle);
   const rules: [path: string, applies: unknown, message: string][] = [
     ['groups', groups.length > groupsMax, `has ${groups.length} groups, and the limit is ${groupsMax}`],
-    ['groups', sending.length === 0, 'no group sends operations; give one operations and a rate above 0'],
+    ['groups', sending.length === 0, noSender],
     [
       'faults',
       run.faults.length > 0 && sending.every(({ isPartTime }) => isPartTime),
@@ -277,52 +282,6 @@ function togetherProblems(
     ],
   ];
   return rules.filter(([, applies]) => applies).map(([path, , message]) => ({ path, message }));
-}
-
-/** Returns the plan of the whole run: all workers and operations, and the longest timeout. */
-function combined(run: BenchPlan, groups: PlannedGroup[]): BenchPlan {
-  const loads = groups.map(({ load }) => load);
-  const sum = (count: (load: PlannedGroup['load']) => number): number =>
-    loads.reduce((total, load) => total + count(load), 0);
-  return {
-    ...run,
-    concurrentWorkers: sum((load) => load.concurrentWorkers),
-    threads: sum((load) => load.threads),
-    mode: combinedMode(loads.filter(({ operations }) => operations.length > 0)),
-    timeoutMs: Math.max(...loads.map(({ timeoutMs }) => timeoutMs)),
-    retries: { ...run.retries, max: Math.max(...loads.map(({ retries }) => retries.max)) },
-    operations: groups.flatMap((group) => [
-      ...group.load.operations.map((one) => ({
-        ...one,
-        name: `${group.name}.${one.name}`,
-        ...(!one.command && !one.steps && { operation: one.operation ?? one.name }),
-        ...(group.load.outcomes && { outcomes: { ...group.load.outcomes, ...one.outcomes } }),
-      })),
-      ...asideOf(group).map((name) => ({ name: `${group.name}.${name}`, weight: 0 })),
-    ]),
-    groups,
-  };
-}
-
-/**
- * The run is an open loop if every group is one. No thread follows this schedule. It only says whether the load is
- * constant, so it is the schedule of a group that varies, or else the sum of the rates.
- */
-function combinedMode(loads: readonly PlannedGroup['load'][]): LoadMode {
-  const schedules = loads.flatMap(({ mode }) => (mode.kind === 'rate' ? [mode.schedule] : []));
-  if (schedules.length < loads.length) return { kind: 'max', thinkTime: null };
-  const varying = schedules.find(({ profile }) => !isConstant(profile));
-  if (varying !== undefined) return { kind: 'rate', schedule: varying };
-  const rate = schedules.reduce(
-    (total, { profile, per }, index) =>
-      total + startRate(profile.spans[0]!) * (per === 'worker' ? loads[index]!.concurrentWorkers : 1),
-    0,
-  );
-  const spans = [{ kind: 'hold', seconds: Number.MAX_SAFE_INTEGER, rate } as const];
-  return {
-    kind: 'rate',
-    schedule: { ...schedules[0]!, per: 'run', profile: { lead: [], spans, repeats: true } },
-  };
 }
 
 function without<T extends object>(layer: T, keys: readonly string[]): T {

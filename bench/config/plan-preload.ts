@@ -86,7 +86,9 @@ export function readPreload(
         : readGenerator('value', valueGenerator, 'preload.valueGenerator', problems),
   };
   if (command !== undefined) planned.command = readCommand('preload', command, driver, problems);
-  problems.push(...preloadProblems(planned, driver));
+  const ofDriver = preloadProblems(planned, driver);
+  if (isInherited && ofDriver.length > 0) return undefined;
+  problems.push(...ofDriver);
   return planned;
 }
 

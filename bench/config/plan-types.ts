@@ -1,4 +1,4 @@
-// The plan of a run and of its client groups, as plain data. bench-plan.ts resolves it from the configuration.
+// The plan of a run as plain data: the run's settings and its loads. bench-plan.ts resolves it from the configuration.
 
 import type { PlannedFault } from '../faults/index.js';
 import type { Threshold } from '../judge/threshold.js';
@@ -16,14 +16,20 @@ import type { PlannedStore } from './plan-store.js';
 import type { PlannedVerification } from './plan-verification.js';
 import type { SinkSpec } from './sink-spec.js';
 
-export interface BenchPlan extends PlannedData, PlannedConnections, GivenSettings {
+export interface BenchPlan extends RunSettings {
+  /** One load for each client group. A run without groups has one load with an empty name. */
+  loads: readonly [PlannedLoad, ...PlannedLoad[]];
+  /** The top level of a configuration with groups. No load runs it, but files record it and `setup` uses its keys. */
+  groupDefaults?: LoadSettings;
+}
+
+/** One load with the settings of its run. */
+export type GroupPlan = RunSettings & LoadSettings;
+
+export interface RunSettings extends Pick<PlannedData, 'setup' | 'teardown' | 'cleanUp'>, GivenSettings {
   driver: string;
-  concurrentWorkers: number;
-  /** The total number of load threads across all agents. */
-  threads: number;
   /** Remote load generators. Undefined when this machine generates the load. */
   agents: { count: number; nats?: string | undefined } | undefined;
-  mode: LoadMode;
   /** The length of the measured phase. Infinity when only an operation count ends the run. */
   durationMs: number;
   warmUpMs: number;
@@ -32,33 +38,19 @@ export interface BenchPlan extends PlannedData, PlannedConnections, GivenSetting
   coolDownMs: number;
   /** Infinity for no limit. */
   operationsMax: number;
-  retries: { max: number; on: 'definite' | 'any' };
   serverMetrics: readonly string[];
   /** Destinations for live metrics. */
   sinks: readonly SinkSpec[];
-  operations: PlannedOperation[];
-  /** Overrides how replies are classified. An operation's own rules take precedence. */
-  outcomes?: Outcomes | undefined;
-  order: OperationOrder;
   testDir: string;
-  keyGenerator: GeneratorSpec;
-  /** Built-in puts expire after this time. Omitted without `--ttl`. */
-  ttlMs?: number;
-  valueGenerator: GeneratorSpec;
-  valueGeneratorSourceSize: number | undefined;
   sequentialIntStateDir: string | undefined;
   randomAlgorithm: string;
   randomSeed: [number, number, number];
   shutdownOnError: boolean | number;
-  busyPoll: boolean;
   reportIntervalMs: number;
-  timeoutMs: number;
   endpoints: { host: string; port: number }[];
   raw: boolean;
   record: boolean;
   thresholds: readonly Threshold[];
-  /** The name of the predefined workload, if one was used. */
-  workload: string | undefined;
   /** The bundled cluster to start. Undefined when the driver connects to another store. */
   cluster: PlannedCluster | undefined;
   /** Omitted without `--store`, so the plan hash that `--resume` uses stays stable. */
@@ -73,14 +65,33 @@ export interface BenchPlan extends PlannedData, PlannedConnections, GivenSetting
    * schedule.
    */
   trace?: PlannedTrace | undefined;
-  /** Omitted without client groups. With them, the workers and operations above are those of all groups together. */
-  groups?: PlannedGroup[];
-  /** Set only in the plan of a group that produces or consumes messages. */
+}
+
+export interface LoadSettings extends Pick<PlannedData, 'keyPrefix' | 'preload'>, PlannedConnections {
+  concurrentWorkers: number;
+  /** The total number of load threads across all agents. */
+  threads: number;
+  mode: LoadMode;
+  retries: { max: number; on: 'definite' | 'any' };
+  operations: PlannedOperation[];
+  /** Overrides how replies are classified. An operation's own rules take precedence. */
+  outcomes?: Outcomes | undefined;
+  order: OperationOrder;
+  keyGenerator: GeneratorSpec;
+  /** Built-in puts expire after this time. Omitted without `--ttl`. */
+  ttlMs?: number;
+  valueGenerator: GeneratorSpec;
+  valueGeneratorSourceSize: number | undefined;
+  busyPoll: boolean;
+  timeoutMs: number;
+  /** The name of the predefined workload, if one was used. */
+  workload: string | undefined;
+  /** Set only for a group that produces or consumes messages. */
   delivery?: PlannedDelivery;
 }
 
-/** The fields of a plan that each group has for itself. */
-export const groupFields = [
+/** The fields of `LoadSettings`, in the order in which the hash for `--resume` covers them. */
+export const loadFields = [
   'concurrentWorkers',
   'threads',
   'mode',
@@ -99,14 +110,13 @@ export const groupFields = [
   'connections',
   'connectionsPerServer',
   'busyPoll',
-  'driverOptions',
   'delivery',
-] as const;
+] as const satisfies (keyof LoadSettings)[];
 
-export interface PlannedGroup {
+export interface PlannedLoad {
   name: string;
-  /** Without endpoints the group uses the run's, and without a seed it derives one from the run's. */
-  load: Pick<BenchPlan, (typeof groupFields)[number]> & Partial<Pick<BenchPlan, 'endpoints' | 'randomSeed'>>;
+  /** Without endpoints or options the load uses the run's. A group without a seed derives one from the run's. */
+  settings: LoadSettings & Partial<Pick<RunSettings, 'driverOptions' | 'endpoints' | 'randomSeed'>>;
   /** Counts from the start of the measured phase. Omitted if the group also runs in the warm-up. */
   startMs?: number;
   /** Omitted if the group runs to the end, including the cool-down. */

@@ -37,6 +37,10 @@ export interface PlannedVerification {
   expect: readonly Expectation[];
   /** Write-once keys per second. Omitted unless it was configured; plan-write-once.ts has the default. */
   writeOnceRate?: number;
+  /** The client group on whose store and settings the final reads and the write-once keys run. */
+  group?: string;
+  /** Groups read each other's values, so they all generate them from this seed. */
+  bodySeed?: [number, number, number];
   /** Set when the run starts. */
   scope?: ValueScope;
 }

@@ -1,7 +1,7 @@
 // Decides whether a verified run writes write-once keys, and how many. The result is not part of the plan, so the plan
 // hash that `--resume` uses stays stable.
 import { violationsOf } from '../verify/index.js';
-import type { BenchPlan } from './bench-plan.js';
+import type { GroupPlan } from './bench-plan.js';
 import type { Driver } from './driver.js';
 import { askedOf } from './plan-operations.js';
 
@@ -14,7 +14,7 @@ const keysPerSecondDefault = 10;
 const plannedShare = 0.9;
 
 /** Returns the number of keys per second, or the reason why the run has none. */
-export function writeOnceRate(plan: BenchPlan, driver: Driver): number | string {
+export function writeOnceRate(plan: GroupPlan, driver: Driver): number | string {
   const { writeOnceRate: given, expect = [] } = plan.verify ?? {};
   if (given === 0) return 'verify.writeOnceRate is 0';
   if (driver.forgetsAtClose === true) return `driver "${driver.name}" discards its records when it closes`;
@@ -38,19 +38,19 @@ export function writeOnceRate(plan: BenchPlan, driver: Driver): number | string 
  * An embedded store may be locked by the load, and a custom driver that has only been given integer keys may not handle
  * text. Both `openTicketed` and `openMaintenance` work with keys as bytes.
  */
-function takesSecondClient({ endpoints, cluster, keyPrefix }: BenchPlan, driver: Driver): boolean {
+function takesSecondClient({ endpoints, cluster, keyPrefix }: GroupPlan, driver: Driver): boolean {
   const isServer = endpoints.length > 0 || cluster !== undefined || driver.logsIn === true;
   return isServer && (driver.openTicketed ?? driver.openMaintenance ?? keyPrefix) !== undefined;
 }
 
 /** A store that rkv started is discarded with its keys, unless it has a data directory. */
-export function deletesWriteOnceKeys({ cluster, store }: BenchPlan, driver: Driver): boolean {
+export function deletesWriteOnceKeys({ cluster, store }: GroupPlan, driver: Driver): boolean {
   const isDiscarded = store?.launch !== undefined || (cluster !== undefined && cluster.dataDir === undefined);
   return !isDiscarded && supports(driver, 'delete');
 }
 
 /** Returns the sentence that announces the keys, or undefined if the run has none. */
-export function describeWriteOnce(plan: BenchPlan, driver: Driver): string | undefined {
+export function describeWriteOnce(plan: GroupPlan, driver: Driver): string | undefined {
   const rate = plan.verify && writeOnceRate(plan, driver);
   if (typeof rate !== 'number') return undefined;
   const keys = `${Number(rate.toPrecision(2))} new ${rate === 1 ? 'key' : 'keys'} per second`;

@@ -6,8 +6,8 @@ import { redactOptions } from '../../platform/redact.js';
 import type { Results } from '../../results/schema.js';
 import { formatEndpoint } from '../../results/text/formats.js';
 import { describeSpec, type GeneratorSpec } from '../workload/generators/index.js';
-import type { BenchPlan } from './bench-plan.js';
-import { groupsOf } from './client-groups.js';
+import type { BenchPlan, GroupPlan } from './bench-plan.js';
+import { groupPlans, groupsOf, hasGroups } from './client-groups.js';
 import { describeMode } from './describe-load.js';
 import { type BenchFlags, type FlagName, modeFlags } from './flags.js';
 import { redactedCommands, redactFault, withWrittenCommand } from './redact-plan.js';
@@ -20,6 +20,7 @@ import {
   thinkTimeInput,
 } from './replayed-input.js';
 import type { BenchConfigInput } from './schema.js';
+import { flatPlan } from './flat-plan.js';
 
 type Config = Results['config'];
 
@@ -31,15 +32,18 @@ interface ComparedSetting {
   text?(config: Config): string;
 }
 
+/** A flat plan. That of a whole run with groups refers to the run. */
+type RecordedPlan = GroupPlan & { grouped?: BenchPlan };
+
 type Restore<Value> = (value: Value, target: ReplayTarget) => BenchConfigInput;
 
 export interface RecordedSetting<Value = unknown> {
   /** The flags that set the field. */
   readonly flags: readonly FlagName[];
   /** Returns undefined to omit the field. */
-  write(plan: BenchPlan): Value;
+  write(plan: RecordedPlan): Value;
   /** Returns what the workload hash covers. Needed if the setting changes the generated operations, keys or values. */
-  hashed?(plan: BenchPlan): object;
+  hashed?(plan: RecordedPlan): object;
   /** `each key` compares the keys of an object one by one. */
   readonly compared: ComparedSetting | 'each key' | 'no';
   /**
@@ -65,7 +69,7 @@ const table = {
   mode: { flags: modeFlags, write: (plan) => plan.mode.kind, compared: 'no', replay: 'derived' },
   schedule: {
     flags: ['arrival', 'atLimit', 'lateAfter'],
-    write: ({ mode, groups }) => (mode.kind === 'rate' && groups === undefined ? mode.schedule : null),
+    write: ({ mode, grouped }) => (mode.kind === 'rate' && grouped === undefined ? mode.schedule : null),
     compared: {
       name: 'rate',
       // `lead` is the part of a rate profile that runs during the warm-up, so it is not compared.
@@ -303,9 +307,9 @@ const table = {
   },
   groups: {
     flags: [],
-    write: (plan): Config['groups'] => plan.groups && groupConfigs(plan),
+    write: (plan): Config['groups'] => plan.grouped && groupConfigs(plan.grouped),
     hashed: (plan): object => ({
-      groups: plan.groups && groupsOf(plan).map((one) => hashedSettings(one.plan)),
+      groups: plan.grouped && groupPlans(plan.grouped).map(hashedFields),
     }),
     compared: { name: 'groups', value: (config) => groupLoads(config) },
     // A replay refuses a run with groups.
@@ -343,27 +347,40 @@ export const recordedSettings = Object.entries(complete) as [field: keyof Config
 
 /** Returns the effective configuration for results.json, redacted. */
 export function configOf(plan: BenchPlan): Config {
+  return writtenFields(recordedPlan(plan));
+}
+
+function recordedPlan(plan: BenchPlan): RecordedPlan {
+  return { ...flatPlan(plan), ...(hasGroups(plan) && { grouped: plan }) };
+}
+
+function writtenFields(plan: RecordedPlan): Config {
   const fields = recordedSettings.map(([field, { write }]) => [field, write(plan)]);
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined)) as Config;
 }
 
 /** Returns what the workload hash covers of a plan. */
 export function hashedSettings(plan: BenchPlan): object {
+  return hashedFields(recordedPlan(plan));
+}
+
+function hashedFields(plan: RecordedPlan): object {
   return Object.assign({}, ...recordedSettings.map(([, { hashed }]) => hashed?.(plan)));
 }
 
 function groupConfigs(plan: BenchPlan): Config['groups'] {
-  const configs = groupsOf(plan).map(({ name, plan: own }, index) => {
-    const { startMs, durationMs, reconnectAfter, load } = plan.groups![index]!;
+  const configs = groupsOf(plan).map(({ name, plan: group }, index) => {
+    const { startMs, durationMs, reconnectAfter, settings } = plan.loads[index]!;
     const {
       warmUpSeconds: _,
       coolDownSeconds: _coolDown,
       cluster: _cluster,
       faults: _faults,
+      verify: _verify,
       ...config
-    } = configOf(own);
+    } = writtenFields(group);
     const [startSeconds, durationSeconds] = [startMs, durationMs].map((ms) => ms && ms / 1000);
-    const endpoints = load.endpoints?.map(formatEndpoint);
+    const endpoints = settings.endpoints?.map(formatEndpoint);
     return [name, { ...config, startSeconds, durationSeconds, reconnectAfter, endpoints }];
   });
   return Object.fromEntries(configs);

@@ -13,9 +13,11 @@ import type { PlannedFault } from '../faults/index.js';
 import { commandText } from '../workload/custom-commands/command-template.js';
 import type { BenchPlan } from './bench-plan.js';
 import type { PlannedCommand } from './plan-operations.js';
+import { flatPlan } from './flat-plan.js';
 
 /** The plan as `bench check --json` prints it. */
-export function redactPlan(plan: BenchPlan): object {
+export function redactPlan(run: BenchPlan): object {
+  const plan = flatPlan(run);
   const { preload, setup, teardown, store } = plan;
   const storeCommand = (command: PlannedCommand) =>
     shownCommand(command, redactWrittenCommand(command.written ?? ''));
@@ -43,7 +45,7 @@ export function redactPlan(plan: BenchPlan): object {
         ...load,
         operations: load.operations.map(operation),
         preload: load.preload && operation(load.preload),
-        driverOptions: redactOptions(load.driverOptions),
+        driverOptions: redactOptions(load.driverOptions ?? {}),
       },
     })),
   };

@@ -1,11 +1,11 @@
 // Result folders of earlier releases hold these hashes. If one changes, runs stop being comparable and `--resume`
 // rejects a search or sweep that it should continue. Omit a new field from the plan and from results.json unless it is set.
-import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { planSweep } from '../experiments/sweep/plan-sweep.js';
 import { prepareRun } from '../run/prepare-run.js';
 import type { BenchConfigInput } from './schema.js';
 import { workloadHash } from './workload-hash.js';
+import { searchHash } from '../experiments/search/saved-search.js';
 
 const configs: Record<string, BenchConfigInput> = {
   defaults: {},
@@ -43,6 +43,18 @@ const configs: Record<string, BenchConfigInput> = {
     threshold: 'p99 < 5ms',
     randomSeed: [7, 8, 9],
   },
+  groups: {
+    endpoint: 'redis://127.0.0.1:19001',
+    keyPrefix: 'b:',
+    preload: true,
+    connections: 2,
+    groups: {
+      reads: { rate: 100, workers: 4, operations: { get: 1 }, retries: 1 },
+      late: { start: '1s', reconnectAfter: 5, endpoint: 'redis://127.0.0.1:19002/3' },
+      feed: { produce: 'stream', rate: 10 },
+      readers: { consume: 'feed' },
+    },
+  },
   commands: {
     endpoint: 'redis://127.0.0.1:19001',
     commands: { read: 'HGET user:{key} name' },
@@ -53,11 +65,9 @@ const configs: Record<string, BenchConfigInput> = {
 
 async function hashesOf(config: BenchConfigInput): Promise<string> {
   const { plan } = await prepareRun(config, {});
-  // A search hashes the JSON of its plan, including the order of the keys.
-  const { mode: _, testDir: __, ...searched } = plan;
-  const search = createHash('sha256').update(JSON.stringify(searched)).digest('hex');
+  const search = searchHash(plan);
   const { planHash } = await planSweep({ config, flags: {}, vary: ['timeout=1s,2s'], repeats: '1' });
-  return `workload ${workloadHash(plan, {}).slice(0, 16)}, search ${search.slice(0, 16)}, sweep ${planHash}`;
+  return `workload ${workloadHash(plan, {}).slice(0, 16)}, search ${search}, sweep ${planHash}`;
 }
 
 test('the workload hash and the plan hashes of --resume stay the same', async () => {

@@ -69,8 +69,8 @@ test('faults added during the run are reported in chronological order', () => {
     warmUpMs: 0,
     durationMs: 9000,
     coolDownMs: 0,
-    operations: [{ name: 'get' }],
-    mode: { kind: 'max', thinkTime: null } as const,
+    operations: ['get'],
+    load: { isOpen: false, isConstant: true },
   };
   const outcomes = [outcome('planned', 8000, 'not-begun'), outcome('added', 3000, 'done')];
   expect(faultReports(outcomes, run).map(({ label }) => label)).toEqual(['added', 'planned']);

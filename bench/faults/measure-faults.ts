@@ -5,13 +5,13 @@
 import { extraLeaders, leaderSpans, usualLeaders } from '../../results/leader-spans.js';
 import { intoNextFault, stallMs } from '../../results/outage.js';
 import type { FaultReport, Outage, Topology } from '../../results/schema.js';
-import { isConstant, type LoadMode } from '../workload/schedule/index.js';
 import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsMin } from './fault-effect.js';
 import { nodeFaultOf } from './fault-report.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { Outages, type Span } from './outage.js';
 import { faultOutputFile, nodeText } from './planned-fault.js';
 import type { SliceTimeline } from './slice-timeline.js';
+import { type GroupOutage, type ObservingGroup, periodsOf, unseenReason, withGroupOutages } from './group-outage.js';
 
 interface FaultedRun {
   timeline: SliceTimeline;
@@ -20,8 +20,10 @@ interface FaultedRun {
   warmUpMs: number;
   durationMs: number;
   coolDownMs: number;
-  mode: LoadMode;
-  operations: readonly { name: string }[];
+  load: LoadShape;
+  operations: readonly string[];
+  /** The client groups, if the run has any. */
+  groups?: readonly ObservingGroup[];
   topology?: Topology | undefined;
 }
 
@@ -62,14 +64,11 @@ export function faultReports(outcomes: readonly FaultOutcome[], run: FaultedRun)
 }
 
 function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<FaultOutcome, Measured> {
-  const { timeline, warmUpMs, mode } = run;
-  const load: LoadShape = {
-    isOpen: mode.kind === 'rate',
-    isConstant: mode.kind === 'max' || isConstant(mode.schedule.profile),
-  };
+  const { timeline, warmUpMs, load } = run;
   const endMs = Math.min(run.endMs, warmUpMs + run.durationMs + run.coolDownMs);
   const begun = inOrder.filter(({ state, fromMs }) => state !== 'not-begun' && fromMs < endMs);
-  const outages = outagesOf(begun, { ...run, endMs }, load);
+  const outages = outagesOf(begun, { ...run, endMs, startMs: 0 }, load);
+  const seenByGroups = groupOutagesOf(begun, { ...run, endMs });
   const settledAfter = settlingOf(begun, run.topology);
   const measured = new Map<FaultOutcome, Measured>();
   let disturbedUntilMs = 0;
@@ -82,7 +81,11 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
     const toMs = Math.max(settledMs, ...group.map(overMs));
     const comparableFromMs = Math.max(warmUpMs, disturbedUntilMs);
     const limitMs = next?.fromMs ?? endMs;
+    const seen = group.flatMap(seenByGroups);
+    const unserved = seen.flatMap(periodsOf).filter(({ isFull, fromSeconds }) => isFull && fromSeconds * 1000 < Math.min(limitMs, toMs + aftermathMs));
     const lastOutageMs = Math.max(
+      // The load has not recovered while one of its client groups gets nothing.
+      ...unserved.map(({ toSeconds }) => toSeconds * 1000),
       ...group.map((member) => lastPeriodMs(outages.get(member)!, { toMs, limitMs })),
     );
     const span = { toMs, disturbedUntilMs, comparableFromMs, limitMs, groupFromMs, lastOutageMs };
@@ -93,7 +96,12 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
     if (next !== undefined && !hasSettled) continue;
     for (const member of group) {
       const own = judged(faultEffect(timeline, { ...span, fromMs: member.fromMs }, load), member, group);
-      const effect = { ...own, outage: outages.get(member)! };
+      const inconclusive = seen.map(unseenReason).find((reason) => reason !== undefined);
+      const effect = {
+        ...own,
+        ...(own.backSeconds !== null && inconclusive && { backSeconds: null, inconclusive }),
+        outage: withGroupOutages(outages.get(member)!, seenByGroups(member)),
+      };
       const others = group.filter((other) => other !== member).map(({ fault }) => fault.label);
       measured.set(member, {
         ...(others.length > 0 && { measuredWith: others }),
@@ -146,11 +154,23 @@ function unsettled(effect: FaultEffect & { outage: Outage }): FaultEffect {
   };
 }
 
+/** Returns a function that tells what the client groups saw of a fault. Those that had ended before it saw nothing. */
+function groupOutagesOf(begun: readonly FaultOutcome[], run: FaultedRun): (fault: FaultOutcome) => GroupOutage[] {
+  const groups = (run.groups ?? []).map((group) => {
+    const endMs = Math.min(group.toMs, run.endMs);
+    const met = begun.filter(({ fromMs }) => fromMs < endMs);
+    const outages = outagesOf(met, { ...run, ...group, startMs: group.fromMs, endMs }, group);
+    const isTimed = group.isConstant && [...outages.values()].some(({ periods }) => periods.length > 0);
+    return { group, outages, endsEarly: endMs < run.endMs, hasUntimedLoss: group.missesMessages && !isTimed };
+  });
+  return (fault) => groups.flatMap(({ outages, ...seen }) => (outages.has(fault) ? { ...seen, outage: outages.get(fault)! } : []));
+}
+
 /** A fault's outage can begin until the next fault does, or for as long as the fault itself lasts. */
 function outagesOf(
   begun: readonly FaultOutcome[],
-  { timeline, warmUpMs, endMs, operations }: FaultedRun,
-  { isConstant }: LoadShape,
+  { timeline, warmUpMs, startMs, endMs, operations }: FaultedRun & { startMs: number },
+  { isConstant }: Pick<LoadShape, 'isConstant'>,
 ): Map<FaultOutcome, Outage> {
   const firstMs = begun[0]?.fromMs;
   if (firstMs === undefined) return new Map();
@@ -164,11 +184,12 @@ function outagesOf(
   };
   const outages = new Outages({
     timeline,
+    startMs,
     endMs,
     isConstant,
     isDelayed,
-    baseline: { fromMs: Math.min(warmUpMs, firstMs), toMs: firstMs },
-    operations: operations.map(({ name }) => name),
+    baseline: { fromMs: Math.min(Math.max(startMs, warmUpMs), firstMs), toMs: firstMs },
+    operations,
   });
   return new Map(
     begun.map((outcome) => {

@@ -60,8 +60,8 @@ function simulate(
     coolDownMs: 0,
     endMs: runSeconds * 1000,
     topology,
-    mode: { kind: 'max', thinkTime: null },
-    operations: [{ name: 'get' }, { name: 'put' }],
+    load: { isOpen: false, isConstant: true },
+    operations: ['get', 'put'],
   });
 }
 

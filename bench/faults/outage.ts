@@ -23,6 +23,8 @@ const silenceExpectedMin = 20;
 /** With fewer failures than this, it may be a coincidence that some operation had none. */
 const onlyCountMin = 20;
 
+export const notOver = 'not over when the load ended';
+
 export interface Span {
   fromMs: number;
   toMs: number;
@@ -32,6 +34,8 @@ interface OutageRun {
   timeline: SliceTimeline;
   /** The undisturbed load before the first fault. */
   baseline: Span;
+  /** When the load began and ended. */
+  startMs: number;
   endMs: number;
   /** The rate was planned to stay the same. */
   isConstant: boolean;
@@ -62,7 +66,7 @@ export class Outages {
     this.#run = run;
     this.#hasBaseline = baseline.toMs - baseline.fromMs >= 1000;
     this.#perSecond = this.#rateOf(
-      this.#hasBaseline && run.isConstant ? baseline : { fromMs: 0, toMs: endMs },
+      this.#hasBaseline && run.isConstant ? baseline : { fromMs: run.startMs, toMs: endMs },
     );
     const unserved = timeline.unserved.filter((one) => one.hasFailed || !isDelayed(spanOf(one)));
     // Quick failures, slow failures and stalls each have their own baseline. Otherwise a steady stream of errors could
@@ -102,7 +106,7 @@ export class Outages {
       last !== undefined && last.toMs > limitMs
         ? intoNextFault
         : isOpen
-          ? 'not over when the load ended'
+          ? notOver
           : undefined;
     const sparse = own.some(({ isSparse }) => isSparse) ? 'few operations failed' : undefined;
     const doubt = this.#doubt({ fromMs, toMs }) ?? sparse;

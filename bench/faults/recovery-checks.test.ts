@@ -30,8 +30,8 @@ function run(outcomes: FaultOutcome[], store: Store, perSecond = 100) {
   const reports = faultReports(outcomes, {
     timeline,
     ...phases,
-    operations: [{ name: 'get' }],
-    mode: { kind: 'max', thinkTime: null },
+    operations: ['get'],
+    load: { isOpen: false, isConstant: true },
   });
   const checks = recoveryChecks(reports);
   const effects = reports.map(({ effect }) => effect);

@@ -1,6 +1,5 @@
 // Enforces deadlines on load threads. A thread that is saturated, or blocked by a driver, cannot run its
 // timers or read messages. Without an external deadline it would outlive its run and ignore Ctrl-C.
-import type { BenchPlan } from '../config/bench-plan.js';
 import { closeMsMax, plannedMs } from './load-plan.js';
 import type { LoadThreads, ThreadEnd } from './load-threads.js';
 
@@ -12,13 +11,7 @@ const lateMsMin = 250;
 /** How long operations in flight may take after Ctrl-C. */
 const interruptedMsMax = 10_000;
 
-type TimedPlan = Pick<
-  BenchPlan,
-  'warmUpMs' | 'durationMs' | 'coolDownMs' | 'timeoutMs' | 'retries' | 'groups'
->;
-
 interface Deadlines {
-  plan: TimedPlan;
   signal: AbortSignal;
   /** The number of loads that take turns on the threads, if there are several. */
   sharedBy?: number | undefined;
@@ -41,12 +34,13 @@ export async function openInTime(threads: LoadThreads, signal: AbortSignal): Pro
  * after an interruption. Threads that miss it are terminated and count as crashed.
  */
 export async function finishInTime(threads: LoadThreads, deadlines: Deadlines): Promise<ThreadEnd[]> {
-  const { plan, signal, sharedBy } = deadlines;
+  const { signal, sharedBy } = deadlines;
+  const { plans } = threads;
   // On a busy machine, switching between loads can take longer than their turns.
   const slowdown = sharedBy === undefined ? 1 : 4 * sharedBy;
   // Consumers drain for up to one timeout after the last operation.
-  const drains = plan.groups?.some(({ load }) => load.delivery !== undefined) ? 1 : 0;
-  const lastMs = plan.timeoutMs * (1 + plan.retries.max + drains) + graceMs;
+  const drainMs = Math.max(...plans.map(({ delivery, timeoutMs }) => (delivery ? timeoutMs : 0)));
+  const lastMs = Math.max(...plans.map(({ timeoutMs, retries }) => timeoutMs * (1 + retries.max))) + drainMs + graceMs;
   const overdue = new AbortController();
   const late = untilAborted(overdue.signal);
   const expireIn = (ms: number): NodeJS.Timeout | undefined => {
@@ -58,7 +52,7 @@ export async function finishInTime(threads: LoadThreads, deadlines: Deadlines): 
     };
     return ms > timerMsMax ? undefined : setTimeout(expire, ms);
   };
-  const timers: (NodeJS.Timeout | undefined)[] = [expireIn(slowdown * (plannedMs(plan) + lastMs))];
+  const timers: (NodeJS.Timeout | undefined)[] = [expireIn(slowdown * (Math.max(...plans.map(plannedMs)) + lastMs))];
   const interrupted = untilAborted(signal);
   void interrupted.promise.then(() => timers.push(expireIn(Math.min(lastMs, interruptedMsMax))));
   try {
@@ -66,9 +60,7 @@ export async function finishInTime(threads: LoadThreads, deadlines: Deadlines): 
     if (ends !== undefined) return ends;
     await terminateInTime(threads);
     const reason = 'a load thread did not stop in time and was terminated';
-    return Array.from({ length: threads.count }, () => ({
-      ...({ kind: 'finished', end: 'crashed', reason, startLateMs: 0 } as const),
-    }));
+    return plans.map(() => ({ kind: 'finished', end: 'crashed', reason, startLateMs: 0 }));
   } finally {
     interrupted.forget();
     for (const timer of timers) clearTimeout(timer);

@@ -6,13 +6,14 @@ import type { GroupRole } from '../config/client-groups.js';
 import type { PlannedDelivery } from '../config/delivery.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { Acknowledged, Receipts } from '../verify/delivery/delivery-tracker.js';
-import type { ValueDefect, ValueScope } from '../verify/index.js';
+import type { ValueDefect } from '../verify/index.js';
 import type { Outcomes } from '../workload/custom-commands/outcomes.js';
 import type { GeneratorSpec, OperationOrder } from '../workload/generators/index.js';
 import type { LoadMode } from '../workload/schedule/index.js';
 import type { RecordedChunk } from '../workload/trace/index.js';
 import type { PlannedTrace } from '../workload/trace/trace.js';
 import type { DriverReference } from './find-driver.js';
+import { type PlannedVerification } from '../config/plan-verification.js';
 
 export interface LoadPlan {
   driver: DriverReference;
@@ -23,9 +24,10 @@ export interface LoadPlan {
   threads: number;
   /** The zero-based index of this thread. */
   thread: number;
-  /** Set only in a client group. `thread` then counts within the group, and `runThread` within the run. */
   role?: GroupRole;
+  /** `thread` and `workerIds` count within the client group. These place them in the run. */
   runThread?: number;
+  firstWorker?: number;
   delivery?: PlannedDelivery | undefined;
   mode: LoadMode;
   operations: PlannedOperation[];
@@ -68,7 +70,7 @@ export interface LoadPlan {
   machine?: {
     loadThreads: number;
     startedServers: number;
-    /** These describe all client groups together, and are omitted without groups. */
+    /** These describe all client groups together. */
     localServers?: number;
     hasFastLoad?: boolean;
   };
@@ -77,7 +79,7 @@ export interface LoadPlan {
   /** Whether to record operations and their times for replay. */
   record: boolean;
   /** If set, the thread sends its history of reads and writes for verification. */
-  verify: { bodyShare: number; keysAreBytes: boolean; hasDeletes: boolean; scope?: ValueScope } | undefined;
+  verify: Pick<PlannedVerification, 'bodyShare' | 'keysAreBytes' | 'hasDeletes' | 'bodySeed' | 'scope'> | undefined;
   /** Whether to count operations in 100 ms slices, which is needed to measure faults. */
   countsSlices?: boolean;
   /** If set, operations come from this trace instead of generators. */

@@ -5,7 +5,6 @@ import { MessageChannel } from 'node:worker_threads';
 import { ExitCode } from '../../platform/exit-codes.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import type { AgentReport } from '../../results/schema.js';
-import type { BenchPlan } from '../config/bench-plan.js';
 import { isConsumer } from '../config/delivery.js';
 import type { RecordedChunk } from '../workload/trace/index.js';
 import { leavesNoCore, needsTimerThread } from './choose-pacing.js';
@@ -23,7 +22,6 @@ import {
 import { type LoadThread, openWorker } from './load-worker.js';
 import { type TimerLine, timerThread } from './precise-timer.js';
 import { ResourceProbe, type ResourceProbeOptions, type ResourceTotals } from './resource-probe.js';
-import { threadPlans } from './thread-plans.js';
 
 /** Runs load threads, either on this machine or on remote ones. */
 export interface LoadHost {
@@ -56,13 +54,12 @@ interface LoadThreadsEvents {
 }
 
 interface LoadThreadsOptions {
-  plan: BenchPlan;
-  driver: LoadPlan['driver'];
+  /** One plan for each thread. */
+  plans: readonly LoadPlan[];
   events: LoadThreadsEvents;
   /** The keys to read back after a verified run. They are divided among the threads. */
   audit?: AuditPlan;
-  /** Where the threads run; the default is this process. */
-  host?: LoadHost | undefined;
+  host: LoadHost;
 }
 
 export type ThreadEnd = Extract<FromLoadThread, { kind: 'finished' }>;
@@ -72,29 +69,27 @@ function threadDied(message: string): RkvError {
 }
 
 export class LoadThreads {
-  readonly count: number;
   readonly #host: LoadHost;
-  readonly #plans: LoadPlan[];
+  readonly plans: readonly LoadPlan[];
   readonly #threads: LoadThread[];
   readonly #events: LoadThreadsEvents;
   readonly #ready: Promise<unknown>;
   readonly #finished: Promise<ThreadEnd[]>;
 
-  constructor({ plan, driver, events, audit, host = localHost }: LoadThreadsOptions) {
-    this.count = plan.threads;
+  constructor({ plans, events, audit, host }: LoadThreadsOptions) {
     this.#host = host;
     this.#events = events;
-    this.#plans = threadPlans(plan, driver);
-    this.#threads = this.#plans.map((own, thread) =>
+    this.plans = plans;
+    this.#threads = this.plans.map((plan, thread) =>
       host.openThread({
-        ...own,
+        ...plan,
         ...(audit === undefined
           ? {}
           : { audit: { ...audit, keys: shareOfKeys(audit.keys, thread, plan.threads) } }),
       }),
     );
-    this.#ready = Promise.all(this.#threads.map((one) => this.#untilReady(one)));
-    this.#finished = Promise.all(this.#threads.map((one, thread) => this.#untilFinished(one, thread)));
+    this.#ready = Promise.all(this.#threads.map((running) => this.#untilReady(running)));
+    this.#finished = Promise.all(this.#threads.map((running, thread) => this.#untilFinished(running, thread)));
     // Both promises are awaited later, and an earlier rejection must not count as unhandled.
     this.#ready.catch(() => {});
     this.#finished.catch(() => {});
@@ -134,8 +129,8 @@ export class LoadThreads {
   }
 
   #tellConsumers(ended: number, { acknowledged }: ThreadEnd): void {
-    const group = this.#plans[ended]!.delivery?.group;
-    this.#plans.forEach(({ delivery }, thread) => {
+    const group = this.plans[ended]!.delivery?.group;
+    this.plans.forEach(({ delivery }, thread) => {
       if (isConsumer(delivery) && delivery!.from === group)
         this.#threads[thread]!.postMessage({ kind: 'produced', acknowledged });
     });
@@ -152,9 +147,9 @@ export class LoadThreads {
     });
   }
 
-  #untilFinished(one: LoadThread, thread: number): Promise<ThreadEnd> {
+  #untilFinished(running: LoadThread, thread: number): Promise<ThreadEnd> {
     return new Promise((resolve, reject) => {
-      one.on('message', (message: FromLoadThread) => {
+      running.on('message', (message: FromLoadThread) => {
         if (message.kind === 'window') this.#events.onWindow(thread, message);
         else if (message.kind === 'samples') this.#events.onSamples(message.samples, thread);
         else if (message.kind === 'trace') this.#events.onTrace?.(thread, message);
@@ -165,8 +160,8 @@ export class LoadThreads {
           resolve(message);
         }
       });
-      one.once('error', (error) => reject(threadDied(`load thread ${thread + 1}: ${error.message}`)));
-      one.once('exit', () =>
+      running.once('error', (error) => reject(threadDied(`load thread ${thread + 1}: ${error.message}`)));
+      running.once('exit', () =>
         reject(threadDied(`load thread ${thread + 1} exited before the end of the run`)),
       );
     });

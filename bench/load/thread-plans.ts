@@ -1,7 +1,7 @@
 // Divides a run among its load threads. Every thread belongs to one client group, so that no group waits for another
 // inside rkv. Workers and threads are numbered within their group, as in a run of its own.
 
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { BenchPlan, GroupPlan } from '../config/bench-plan.js';
 import { type ClientGroup, groupsOf, unsentOperations } from '../config/client-groups.js';
 import { topicPrefix } from '../config/delivery.js';
 import type { LoadMode } from '../workload/schedule/index.js';
@@ -18,15 +18,15 @@ export function threadPlans(run: BenchPlan, driver: LoadPlan['driver']): LoadPla
   const machine = {
     loadThreads,
     startedServers,
-    ...(run.groups && {
       localServers: localServers({ endpoints: working.flatMap(({ endpoints }) => endpoints) }),
       hasFastLoad: !working.every(isSlowLoad),
-    }),
   };
   return groups.flatMap((group) =>
     assignWorkers(group.plan.concurrentWorkers, group.plan.threads).map((workerIds, thread) => ({
       ...loadPlanOf(group.plan),
-      ...(run.groups && { ...ofGroup(group), runThread: group.firstThread + thread }),
+      ...ofGroup(group),
+runThread: group.firstThread + thread,
+firstWorker: group.firstWorker,
       machine,
       driver,
       workerIds,
@@ -42,7 +42,7 @@ function assignWorkers(workers: number, threads: number): number[][] {
   return lists;
 }
 
-function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 'thread'> {
+function loadPlanOf(plan: GroupPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 'thread'> {
   const {
     driver: _name,
     testDir: _testDir,

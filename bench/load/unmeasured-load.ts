@@ -1,18 +1,19 @@
 // Runs an unmeasured load before or after the benchmark, for example to preload records or run setup
 // commands.
 import { oneLine } from '../../results/format.js';
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { GroupPlan } from '../config/bench-plan.js';
 import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
 import type { AuditPlan, LoadPlan, OperationsReport } from './load-plan.js';
 import { type LoadHost, LoadThreads } from './load-threads.js';
+import { runOf } from '../config/flat-plan.js';
+import { threadPlans } from './thread-plans.js';
+import { unmeasuredPlan } from './unmeasured-plan.js';
 
-/** An unmeasured load ends when its keys or operations run out, long before this duration. */
-const durationMs = 7 * 24 * 3_600_000;
 /** A minimum number of workers, so that a large number of keys is processed quickly. */
 const workersMin = 64;
 
 export interface LoadContext {
-  plan: BenchPlan;
+  plan: GroupPlan;
   driver: LoadPlan['driver'];
   host: LoadHost;
   signal: AbortSignal;
@@ -35,7 +36,7 @@ export interface LoadOutcome {
 }
 
 /** Returns enough workers to keep a store busy while many keys are processed. */
-export function busyWorkers({ concurrentWorkers }: BenchPlan): number {
+export function busyWorkers({ concurrentWorkers }: GroupPlan): number {
   return Math.max(workersMin, concurrentWorkers);
 }
 
@@ -45,29 +46,20 @@ export function busyWorkers({ concurrentWorkers }: BenchPlan): number {
  */
 export async function runUnmeasured(
   { plan, driver, host, signal, onOperations, audit }: LoadContext,
-  load: Pick<BenchPlan, 'operations'> & Partial<BenchPlan>,
+  load: Pick<GroupPlan, 'operations'> & Partial<GroupPlan>,
 ): Promise<LoadOutcome | undefined> {
-  const loadPlan: BenchPlan = {
-    ...plan,
-    outcomes: undefined,
-    order: 'random',
-    mode: { kind: 'max', thinkTime: null },
-    warmUpMs: 0,
-    coolDownMs: 0,
-    operationsMax: Number.POSITIVE_INFINITY,
-    sequentialIntStateDir: undefined,
-    trace: undefined,
-    durationMs,
+  const loadPlan: GroupPlan = { ...plan, mode: { kind: 'max', thinkTime: null }, ...load };
+  const plans = threadPlans(runOf(loadPlan), driver).map((thread) => ({
+    ...unmeasuredPlan(thread),
+    verify: plan.verify,
     shutdownOnError: true,
-    raw: false,
-    record: false,
     ...load,
-  };
-  loadPlan.retries = retriesOf(loadPlan, audit !== undefined);
+    driver,
+    retries: retriesOf(loadPlan, audit !== undefined),
+  }));
   const outcome: LoadOutcome = { ok: 0, missing: 0, retried: 0 };
   const threads = new LoadThreads({
-    plan: loadPlan,
-    driver,
+    plans,
     host,
     ...(audit && { audit }),
     events: {
@@ -93,7 +85,7 @@ export async function runUnmeasured(
     if (!(await openInTime(threads, signal))) return undefined;
     signal.addEventListener('abort', stop, { once: true });
     threads.start();
-    const ends = await finishInTime(threads, { plan: loadPlan, signal });
+    const ends = await finishInTime(threads, { signal });
     outcome.abortReason = ends.find(({ end }) => end === 'aborted')?.reason;
     return outcome;
   } finally {
@@ -106,7 +98,7 @@ export async function runUnmeasured(
  * An unmeasured load waits out transient failures, as an application's client would. The final reads are the
  * exception: they retry in rounds on new connections, which also gets past an endpoint that is gone.
  */
-function retriesOf({ retries, operations, verify }: BenchPlan, isAudit: boolean): LoadPlan['retries'] {
+function retriesOf({ retries, operations, verify }: GroupPlan, isAudit: boolean): LoadPlan['retries'] {
   if (isAudit) return retries;
   // A custom command may not be idempotent, and a verified history must not contain one value twice.
   const isRepeatable = verify === undefined && operations.every(({ command }) => command === undefined);

@@ -85,7 +85,7 @@ export class Workload {
   readonly #keySlotBytes: number;
   /** Number of operations in the mix. */
   readonly #mixed: number;
-  readonly #pools: RandomPools;
+  readonly #bodyPools: RandomPools;
   /** The operations of a trace, or undefined if operations are generated. */
   readonly #listed: TraceDraws | undefined;
   /**
@@ -100,7 +100,7 @@ export class Workload {
     this.#mix = new OperationMix(plan.operations.map(({ weight }) => weight));
     this.#ordered = orderedChoice(plan);
     const pools = new RandomPools(plan.randomSeed, plan.valueGeneratorSourceSize);
-    this.#pools = pools;
+    this.#bodyPools = plan.verify?.bodySeed ? new RandomPools(plan.verify.bodySeed) : pools;
     const prefix = Buffer.from(plan.keyPrefix ?? '');
     this.keyPrefixBytes = prefix.length;
     const audited = plan.audit && listOf(plan.audit, prefix.length);
@@ -315,7 +315,7 @@ export class Workload {
    * after a run can check values against the same bytes.
    */
   bodyPool(): Buffer {
-    return this.#pools.pool(0);
+    return this.#bodyPools.pool(0);
   }
 
   /** Writes the worker's current key to its slot if it is an integer. Byte keys are already there. */

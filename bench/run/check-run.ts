@@ -3,7 +3,7 @@
 
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { reasonOf } from '../../platform/rkv-error.js';
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { GroupPlan } from '../config/bench-plan.js';
 import { type Driver, type TicketedContext, ticketFailed } from '../config/driver.js';
 import type { PlannedCommand } from '../config/plan-operations.js';
 import { workloadHash } from '../config/workload-hash.js';
@@ -30,10 +30,10 @@ export async function checkLoad({ plan, found: { driver } }: CheckedRun): Promis
 }
 
 /** Resolves with the digests of the files that the plan reads. */
-async function checkPart(plan: BenchPlan, driver: Driver): Promise<Readonly<Record<string, string>>> {
+async function checkPart(plan: GroupPlan, driver: Driver): Promise<Readonly<Record<string, string>>> {
   const digests = await checkWorkload(plan);
   const { setup, preload, teardown } = plan;
-  const sending = (commands: readonly PlannedCommand[], concurrentWorkers: number): BenchPlan => ({
+  const sending = (commands: readonly PlannedCommand[], concurrentWorkers: number): GroupPlan => ({
     ...plan,
     operations: commands.map((command, index) => ({ name: String(index), weight: 1, command })),
     order: 'random',
@@ -49,7 +49,7 @@ async function checkPart(plan: BenchPlan, driver: Driver): Promise<Readonly<Reco
   return digests;
 }
 
-async function askDriver(driver: Driver, plan: BenchPlan, path: string): Promise<void> {
+async function askDriver(driver: Driver, plan: GroupPlan, path: string): Promise<void> {
   if (driver.check === undefined) return;
   const context = await idleContext(plan);
   try {
@@ -60,7 +60,7 @@ async function askDriver(driver: Driver, plan: BenchPlan, path: string): Promise
 }
 
 /** Describes the load of the first thread, as a driver would see it. Nothing is ever submitted. */
-async function idleContext(plan: BenchPlan): Promise<TicketedContext> {
+async function idleContext(plan: GroupPlan): Promise<TicketedContext> {
   const { endpoints, connections, connectionsPerServer, timeoutMs, concurrentWorkers, ttlMs } = plan;
   // One worker or several is all that a check depends on, and each worker costs memory.
   const workerIds = concurrentWorkers > plan.threads ? [1, 1 + plan.threads] : [1];

@@ -1,5 +1,5 @@
 // Lists the counters that a run may increment, so that `--verify` can read their initial values.
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { GroupPlan } from '../config/bench-plan.js';
 import { everyKeyOf, keyListingContext } from '../config/key-range.js';
 import { counterGenerators } from '../config/plan-verification.js';
 import { counterKeys } from '../load/atomic-operations.js';
@@ -7,7 +7,7 @@ import { workerStreams } from '../statistics/random/index.js';
 import { createKeyGenerator, exhausted, keyBytesMax } from '../workload/generators/index.js';
 
 /** Yields the keys with the run's key prefix. Generators that overlap yield a key more than once. */
-export function* countersOf(plan: BenchPlan): Generator<Buffer> {
+export function* countersOf(plan: GroupPlan): Generator<Buffer> {
   const prefix = Buffer.from(plan.keyPrefix ?? '');
   const random = workerStreams(plan.randomAlgorithm, plan.randomSeed, 1).key;
   for (const spec of counterGenerators(plan)) {

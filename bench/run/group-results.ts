@@ -36,7 +36,7 @@ export function groupSteadyState(
   );
 }
 
-export function besideOthers({ beside, plan }: GroupTally): GroupResults['beside'] {
+export function besideOthers({ beside, group: { plan } }: GroupTally): GroupResults['beside'] {
   const statisticsOf = ({ totals, ms }: Side) => {
     const phase = { measuredSeconds: ms / 1000 / plan.threads, timeoutMs: plan.timeoutMs, unstarted: 0 };
     return ms === 0 ? null : totals.statistics(phase).total;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nullDriver } from '../../drivers/null.js';
-import { resolveBenchPlan } from '../config/bench-plan.js';
+import { resolveStorePlan } from '../config/bench-plan.js';
 import { groupsOf } from '../config/client-groups.js';
 import { WindowRecorder } from '../load/window-recorder.js';
 import { idleThread } from '../testing/run-loops.js';
@@ -10,7 +10,7 @@ import { GroupTally } from './group-tally.js';
 /** Simulates 30 s of reads at 100/s, beside a group that runs from 10 s to 20 s. */
 function tallyOf(latencyMs: (second: number) => number, backlog: (second: number) => number = () => 1) {
   const groups = { reads: { rate: 100 }, scan: { rate: 1, start: '10s', duration: '10s' } };
-  const plan = resolveBenchPlan(nullDriver, { duration: '30s', operations: { get: 1 }, threads: 1, groups });
+  const plan = resolveStorePlan(nullDriver, undefined, [{ duration: '30s', operations: { get: 1 }, threads: 1, groups }]);
   const all = groupsOf(plan);
   const tally = new GroupTally(all[0]!, all, plan);
   const counts = { offered: 100, offeredMeasured: 100, dropped: 0, limitedUs: 0 };

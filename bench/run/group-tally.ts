@@ -1,21 +1,17 @@
-// The totals of one client group: overall, and with and without each group that runs for a part of its time. It also
-// translates the reports of the group's threads, which number only their own operations, to the run's list.
+// The totals of one client group: overall, and with and without each group that runs for a part of its time.
 import { runAtOnce } from '../../platform/sliced-work.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { asideNames, type ClientGroup, hasServiceTimes, periodOf } from '../config/client-groups.js';
-import { withoutSuccesses, withShiftedOperations } from '../faults/slice-timeline.js';
+import { type ClientGroup, isConstantLoad, periodOf } from '../config/client-groups.js';
+import { withoutSuccesses } from '../faults/slice-timeline.js';
 import {
-  type OperationWindow,
-  type PhaseReport,
   plannedMs,
-  sampleNumbers,
   type WindowReport,
 } from '../load/load-plan.js';
-import { FineSeries, LatencyHistogram } from '../statistics/index.js';
+import { FineSeries } from '../statistics/index.js';
 import { CollectedWindow, WindowMerger } from './collected-window.js';
 import { LoadTally, steadyToMs } from './load-tally.js';
-import { RunTotals } from './run-totals.js';
-import { isConstantLoad } from './success-watch.js';
+import type { RunTotals } from './run-totals.js';
+import { GroupReports } from './group-reports.js';
 
 type Period = ReturnType<typeof periodOf>;
 
@@ -34,6 +30,7 @@ interface Stretch extends Period {
 
 export class GroupTally extends LoadTally {
   readonly group: ClientGroup;
+  readonly reports: GroupReports;
   readonly beside: readonly {
     other: ClientGroup;
     during: Side;
@@ -42,31 +39,25 @@ export class GroupTally extends LoadTally {
   }[];
   readonly stretches: readonly Stretch[];
   readonly #run: BenchPlan;
-  readonly #runHasService: boolean;
   readonly #merger: WindowMerger;
-  /** A thread that sends nothing still reports its placeholder operation. */
-  readonly #unsent: number;
 
   constructor(group: ClientGroup, all: readonly ClientGroup[], run: BenchPlan) {
     const { plan, operations } = group;
-    // Deliveries are no requests of the run, but they are all that a consumer does.
-    const aside = plan.delivery === undefined ? asideNames(run) : [];
-    const newTotals = () => new RunTotals(operations, hasServiceTimes(plan), aside);
-    super(plan, newTotals());
+    const reports = new GroupReports(group, run);
+    super(plan, [plan], reports.newTotals());
+    this.reports = reports;
     this.group = group;
     this.#run = run;
-    this.#runHasService = hasServiceTimes(run);
-    this.#unsent = group.role.isIdle ? 1 : 0;
-    const own = periodOf(group);
+    const active = periodOf(group);
     this.beside = all
-      .filter((other) => overlap(periodOf(other), own) && !contains(periodOf(other), own))
+      .filter((other) => overlap(periodOf(other), active) && !contains(periodOf(other), active))
       .map((other) => ({
         other,
-        during: { totals: newTotals(), ms: 0 },
-        outside: { totals: newTotals(), ms: 0 },
+        during: { totals: reports.newTotals(), ms: 0 },
+        outside: { totals: reports.newTotals(), ms: 0 },
         aftermath: new Map(),
       }));
-    this.stretches = stretchesOf({ fromMs: own.fromMs, toMs: steadyToMs(plan) }, all);
+    this.stretches = stretchesOf({ fromMs: active.fromMs, toMs: steadyToMs(plan) }, all);
     const window = new CollectedWindow(operations.length, plan.mode.kind === 'rate');
     this.#merger = new WindowMerger(plan.threads, ({ fromMs, toMs, parts }) => {
       runAtOnce(window.take(fromMs, toMs, parts));
@@ -76,32 +67,22 @@ export class GroupTally extends LoadTally {
 
   /** `thread` counts within the run. Returns the report as a part of the whole run. */
   add(thread: number, given: WindowReport): WindowReport {
-    const { operations, firstOperation, firstThread, isPartTime } = this.group;
-    const report = moved(given, { by: -this.#unsent, length: operations.length, needsService: false });
+    const { firstThread, isPartTime, role } = this.group;
+    const report = this.reports.inGroup(given);
     this.count(thread - firstThread, report);
     this.#merger.add(thread - firstThread, report);
     for (const { series } of this.stretches) series.add(report.fine);
     const boundaryMs = report.index * this.plan.reportIntervalMs;
     this.#addToSides(report, boundaryMs, thread);
-    const slices = report.slices && withShiftedOperations(report.slices, firstOperation - this.#unsent);
+    const { slices, ...inRun } = this.reports.inRun(report);
     return {
-      ...moved(report, {
-        by: firstOperation,
-        length: this.#run.operations.length,
-        needsService: this.#runHasService,
-      }),
+...inRun,
       // The last operations of a group that ends early must not stretch the window of the others.
       toMs:
         report.isLast && boundaryMs < plannedMs(this.#run) ? Math.min(report.toMs, boundaryMs) : report.toMs,
-      // A planned change of throughput is not the effect of a fault, but failures and stalls are.
-      slices: slices && isPartTime ? withoutSuccesses(slices) : slices,
+      // Neither a planned step nor a delivery belongs in the throughput that a fault is measured by.
+      slices: slices && (isPartTime || role.isIdle) ? withoutSuccesses(slices) : slices,
     };
-  }
-
-  /** Renumbers the operations of raw samples in place. */
-  renumber(samples: Float64Array): void {
-    for (let at = 0; at < samples.length; at += sampleNumbers)
-      samples[at]! += this.group.firstOperation - this.#unsent;
   }
 
   flush(): void {
@@ -114,9 +95,9 @@ export class GroupTally extends LoadTally {
    */
   #addToSides(report: WindowReport, boundaryMs: number, thread: number): void {
     const { reportIntervalMs } = this.plan;
-    const own = periodOf(this.group);
-    const fromMs = Math.max(own.fromMs, Math.floor(report.fromMs / reportIntervalMs) * reportIntervalMs);
-    const window = { fromMs, toMs: Math.min(own.toMs, boundaryMs, report.toMs) };
+    const active = periodOf(this.group);
+    const fromMs = Math.max(active.fromMs, Math.floor(report.fromMs / reportIntervalMs) * reportIntervalMs);
+    const window = { fromMs, toMs: Math.min(active.toMs, boundaryMs, report.toMs) };
     if (window.toMs <= window.fromMs) return;
     for (const { other, during, outside, aftermath } of this.beside) {
       const period = periodOf(other);
@@ -147,13 +128,13 @@ function contains(outer: Period, inner: Period): boolean {
   return outer.fromMs <= inner.fromMs && inner.toMs <= outer.toMs;
 }
 
-function stretchesOf(own: Period, all: readonly ClientGroup[]): Stretch[] {
+function stretchesOf(active: Period, all: readonly ClientGroup[]): Stretch[] {
   const changes = all.map(periodOf).flatMap(({ fromMs, toMs }) => [fromMs, toMs]);
-  const edges = [own.fromMs, ...new Set(changes.filter((ms) => ms > own.fromMs && ms < own.toMs))];
+  const edges = [active.fromMs, ...new Set(changes.filter((ms) => ms > active.fromMs && ms < active.toMs))];
   return edges
     .sort((a, b) => a - b)
     .map((fromMs, index) => {
-      const period = { fromMs, toMs: edges[index + 1] ?? own.toMs };
+      const period = { fromMs, toMs: edges[index + 1] ?? active.toMs };
       const running = all.filter((group) => overlap(periodOf(group), period));
       // A late group has no warm-up in which its ramp-up could pass.
       const isRamping = ({ role, plan: { mode } }: ClientGroup): boolean =>
@@ -163,24 +144,3 @@ function stretchesOf(own: Period, all: readonly ClientGroup[]): Stretch[] {
     });
 }
 
-const noLatencies = new LatencyHistogram().encode();
-const noOperations: OperationWindow = {
-  ...{ ok: 0, missing: 0, failed: 0, units: 0, retried: 0, dropped: 0 },
-  ...{ latencies: noLatencies, service: null, failures: [] },
-};
-
-/** Moves the operations `by` places in a list of `length` operations. */
-function moved(
-  report: WindowReport,
-  { by, length, needsService }: { by: number; length: number; needsService: boolean },
-): WindowReport {
-  const phase = ({ operations, errors, lags }: PhaseReport): PhaseReport => ({
-    operations: Array.from({ length }, (_, index) => {
-      const one = operations[index - by] ?? noOperations;
-      return needsService && one.service === null ? { ...one, service: one.latencies } : one;
-    }),
-    errors: errors.map((error) => ({ ...error, operation: error.operation + by })),
-    lags,
-  });
-  return { ...report, measured: phase(report.measured), outside: report.outside && phase(report.outside) };
-}

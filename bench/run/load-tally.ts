@@ -1,11 +1,13 @@
 // The running totals from which a load is judged. A run has one tally, and one more for each of its client groups.
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { GroupPlan, RunSettings } from '../config/plan-types.js';
 import type { ThreadReport, WindowReport } from '../load/load-plan.js';
 import { BusyShares, LoopDelays, measuredShare } from '../load/resource-probe.js';
 import { FineSeries, type SilenceWatch } from '../statistics/index.js';
 import { type CollectedWindow, limitedShare } from './collected-window.js';
 import type { RunTotals } from './run-totals.js';
 import { SuccessWatch } from './success-watch.js';
+import { type WholeLoad, wholeLoad } from '../config/client-groups.js';
+import { SliceTimeline } from '../faults/slice-timeline.js';
 
 /** Delays of the load threads in the measured phase. */
 interface GeneratorHealth extends Pick<ThreadReport, 'gcPauses' | 'gcMs' | 'gcMaxMs'> {
@@ -20,7 +22,12 @@ interface GeneratorHealth extends Pick<ThreadReport, 'gcPauses' | 'gcMs' | 'gcMa
 }
 
 export class LoadTally {
-  readonly plan: BenchPlan;
+  readonly plan: RunSettings;
+  /** The loads that are counted, and what they amount to. */
+  readonly loads: readonly GroupPlan[];
+  readonly whole: WholeLoad;
+  /** Fine-grained counts for measuring faults. Empty in a run without faults. */
+  readonly timeline = new SliceTimeline();
   readonly totals: RunTotals;
   /** Samples of the measured phase until the first fault, after which the load is not expected to be steady. */
   readonly series: FineSeries;
@@ -38,11 +45,13 @@ export class LoadTally {
   endMs = 0;
   readonly #successes: SuccessWatch;
 
-  constructor(plan: BenchPlan, totals: RunTotals) {
+  constructor(plan: RunSettings, loads: readonly GroupPlan[], totals: RunTotals) {
+this.loads = loads;
+this.whole = wholeLoad(loads);
     this.plan = plan;
     this.totals = totals;
     this.series = new FineSeries({ fromMs: plan.warmUpMs, toMs: steadyToMs(plan) });
-    this.#successes = new SuccessWatch(plan);
+    this.#successes = new SuccessWatch(plan, this.whole.isConstant);
     this.silences = this.#successes.silences;
   }
 
@@ -57,6 +66,7 @@ export class LoadTally {
   /** Counts one thread's report. */
   protected count(index: number, report: WindowReport): void {
     this.totals.add(report);
+    if (report.slices !== null) this.timeline.add(report.slices);
     const { health } = this;
     const { thread, schedule } = report;
     const share = measuredShare(this.plan, report);
@@ -67,7 +77,7 @@ export class LoadTally {
     health.gcMaxMs = Math.max(health.gcMaxMs, thread.gcMaxMs);
     health.busyShares.add(index, thread.busyShare, share * (report.toMs - report.fromMs));
     if (schedule === null) return;
-    health.limitedMs += (limitedShare(report) * share * (report.toMs - report.fromMs)) / this.plan.threads;
+    health.limitedMs += (limitedShare(report) * share * (report.toMs - report.fromMs)) / this.whole.threads;
   }
 
   /** Counts a window that all threads have reported. */
@@ -80,6 +90,6 @@ export class LoadTally {
   }
 }
 
-export function steadyToMs({ warmUpMs, durationMs, faults }: BenchPlan): number {
+export function steadyToMs({ warmUpMs, durationMs, faults }: RunSettings): number {
   return Math.min(warmUpMs + durationMs, ...faults.slice(0, 1).map(({ atMs }) => atMs));
 }

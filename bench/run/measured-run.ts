@@ -30,6 +30,8 @@ import { RunFaults, type RunFaultsOptions } from './run-faults.js';
 import { RunFiles } from './run-files.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import type { RunVerification } from './run-verification.js';
+import { groupPlans } from '../config/client-groups.js';
+import { threadPlans } from '../load/thread-plans.js';
 
 /** The machine is sampled once per report interval, clamped to this range. */
 const machineMsMin = 250;
@@ -103,6 +105,7 @@ export class MeasuredRun {
   readonly #threads: LoadThreads;
   /** The plan with the names of this run's topics. */
   readonly #withTopics: BenchPlan;
+  #hasTopics: boolean;
   readonly #parts: Partial<RunParts> = {};
   readonly #stop = (): void => this.#threads.stop();
 
@@ -113,10 +116,10 @@ export class MeasuredRun {
     this.#description = `${store?.description ?? describeTarget(plan)}${via}`;
     this.#verification = options.verification;
     this.#withTopics = withOwnTopics(plan);
+    this.#hasTopics = plan.loads.some(({ settings }) => settings.delivery !== undefined);
     const parts = this.#parts;
     this.#threads = new LoadThreads({
-      plan: this.#verification?.scoped(plan) ?? this.#withTopics,
-      driver: found.reference,
+      plans: threadPlans(this.#verification?.scoped(this.#withTopics) ?? this.#withTopics, found.reference),
       events: {
         onOperations: (report) => this.#verification?.add(report),
         onWindow: (thread, window) => parts.collector!.add(thread, window),
@@ -203,7 +206,7 @@ export class MeasuredRun {
     live?.begin(() => collector.liveState());
     const judging = watch && setInterval(() => watch.verdict(this.#verdictSoFar()), judgedEveryMs);
     const [finished] = await Promise.allSettled([
-      finishInTime(this.#threads, { plan, signal, sharedBy: host.sharedBy }),
+      finishInTime(this.#threads, { signal, sharedBy: host.sharedBy }),
     ]);
     const storeRead = storeProbe.stop();
     const lastWritten = this.#verification?.stopWriting();
@@ -285,11 +288,21 @@ export class MeasuredRun {
       recorded: files.trace && recordedFacts(files.trace),
     });
     const results = withThresholds(found, plan.thresholds);
+    const topicsLeft = await this.#removeTopics();
+    if (topicsLeft.length > 0) results.topicsLeft = topicsLeft;
     await sinks.end(results);
     if (!sinks.isEmpty) results.sinks = sinks.outcomes();
     if (plan.serverMetrics.length > 0) results.serverMetrics = servers.outcomes();
     await files.finish(results, collector.totals.percentiles());
     return { results, folder: files.folder };
+  }
+
+  /** Returns a sentence for each producer whose topics remain. Later calls do nothing. */
+  async #removeTopics(): Promise<string[]> {
+    if (!this.#hasTopics) return [];
+    this.#hasTopics = false;
+    await terminateInTime(this.#threads);
+    return removeTopics(this.#withTopics, this.#options.found.driver);
   }
 
   async #close(): Promise<void> {
@@ -302,7 +315,7 @@ export class MeasuredRun {
     await faults?.end();
     faults?.close();
     await terminateInTime(this.#threads);
-    for (const line of await removeTopics(this.#withTopics, this.#options.found.driver))
+    for (const line of await this.#removeTopics())
       this.#options.note(line);
     await this.#verification?.removeKeys();
     await files?.close();
@@ -321,7 +334,9 @@ async function followRing({ cluster, endpoints }: BenchPlan, live: LiveView | un
   return new ClusterWatch(endpoints, (ring) => live.ring(ring));
 }
 
-function describeTarget({ driver, endpoints }: BenchPlan): string {
+function describeTarget(plan: BenchPlan): string {
+  const { driver } = plan;
+  const endpoints = groupPlans(plan).flatMap((load) => load.endpoints);
   // An endpoint can be listed more than once to get more connections.
   const where = [...new Set(endpoints.map(formatEndpoint))].join(', ');
   return where === '' ? `driver ${driver}` : `driver ${driver} at ${where}`;

@@ -2,8 +2,8 @@
 // anything starts.
 
 import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
-import { type BenchPlan, driverNameOf, resolveStorePlan } from '../config/bench-plan.js';
-import { groupsOf } from '../config/client-groups.js';
+import { type BenchPlan, type GroupPlan, driverNameOf, resolveStorePlan } from '../config/bench-plan.js';
+import { groupPlans } from '../config/client-groups.js';
 import { readFlags } from '../config/config-layer.js';
 import type { Driver } from '../config/driver.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
@@ -25,12 +25,16 @@ import { proxyProblems } from '../stores/proxy/proxy-problems.js';
 import { selectStore } from '../stores/select-store.js';
 import { headerBytes } from '../verify/index.js';
 import { exhausted, GeneratorError } from '../workload/generators/index.js';
+import { misdirectedProblems, overriddenNote, overriddenSettings, type Setting, settingsIn } from '../config/overridden-settings.js';
 
 export interface PreparedRun {
   found: FoundDriver;
   plan: BenchPlan;
   /** Warnings about settings that have no effect, and the random faults that were planned. */
   notes: string[];
+  /** The settings of the file, the flags and `above`, and those of them that every client group overrides. */
+  given: ReadonlySet<Setting>;
+  overridden: ReadonlySet<Setting>;
 }
 
 /** Stands in for a driver that was not found, so that the rest of the configuration can still be checked. */
@@ -68,22 +72,26 @@ export async function prepareRun(
     problems,
   );
   const launch = plan && (await checkLaunch(plan));
-  if (plan !== undefined) problems.push(...networkProblems(plan), ...launch!.problems);
+  if (plan !== undefined) problems.push(...networkProblems(plan), ...misdirectedProblems(plan, flags), ...launch!.problems);
   if (found !== undefined && plan !== undefined)
     problems.push(...endpointProblems(plan, found), ...proxyProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)
     throw new ConfigurationError(problems);
+  const ofUser = [fromFile.config, fromFlags.config, above];
+  const overridden = overriddenSettings(plan, ofUser);
+  const loads = groupPlans(plan);
   const notes = [
     ...fromFile.notes,
-    ...groupsOf(plan).flatMap((group) => prefixNotes(group.plan, found.driver)),
+    ...[...overridden].map(overriddenNote),
+...loads.flatMap((load) => prefixNotes(load, found.driver)),
     ...setupNotes(plan, found.driver),
-    ...pathNotes(plan),
+    ...loads.flatMap(pathNotes),
     ...launch!.notes,
     ...isolationNotes(plan),
     ...randomFaultNotes(plan.faults, plan.randomSeed),
-    ...(await addressNotes(plan.endpoints)),
+    ...(await Promise.all([...new Set(loads.map(({ endpoints }) => endpoints))].map((list) => addressNotes(list)))).flat(),
   ];
-  return { found, plan, notes };
+  return { found, plan, notes: [...new Set(notes)], given: settingsIn(ofUser), overridden };
 }
 
 /** Built-in drivers need an endpoint, but a custom driver may accept an empty list. */
@@ -121,7 +129,7 @@ async function collect<T>(make: () => Promise<T>, problems: ConfigurationProblem
  * converters. Resolves with the SHA-256 of each file that they read, by path. Rejects with a
  * ConfigurationError.
  */
-export async function checkWorkload(plan: BenchPlan): Promise<Readonly<Record<string, string>>> {
+export async function checkWorkload(plan: GroupPlan): Promise<Readonly<Record<string, string>>> {
   const resources = await loadGeneratorResources(resourcesOfPlan(plan));
   try {
     const workload = new Workload(

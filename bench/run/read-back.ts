@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { formatDurationMs } from '../../results/text/formats.js';
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { GroupPlan } from '../config/bench-plan.js';
 import type { AuditPlan, FromLoadThread, OperationsReport } from '../load/load-plan.js';
 import type { LoadHost } from '../load/load-threads.js';
 import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
@@ -89,7 +89,7 @@ export function hostThatReports(
   };
 }
 
-function readsOf(plan: BenchPlan): Pick<BenchPlan, 'operations'> & Partial<BenchPlan> {
+function readsOf(plan: GroupPlan): Pick<GroupPlan, 'operations'> & Partial<GroupPlan> {
   // Integer keys must be encoded the way the run's generator encodes them.
   const { keyGenerator = plan.keyGenerator } =
     plan.operations.find((one) => one.keyGenerator !== undefined) ?? {};

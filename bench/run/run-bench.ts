@@ -2,7 +2,7 @@
 // to MeasuredRun. Servers that it started are always stopped.
 
 import type { BenchPlan } from '../config/bench-plan.js';
-import { withDriverOptions } from '../config/client-groups.js';
+import { groupPlans, wholeLoad, withDriverOptions } from '../config/client-groups.js';
 import { needProxy } from '../faults/planned-fault.js';
 import type { RemoteAgents } from '../load/agents/index.js';
 import { type LoadHost, localHost } from '../load/load-threads.js';
@@ -85,7 +85,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
       found,
       onWrites,
       pause: options.pause,
-      preload: verification?.preloadOptions(served),
+      preloadOf: verification && ((load, part) => verification.preloadOptions(load, part)),
     });
     // The warm-up's writes are not in the verified history. A verified run therefore warms up before the
     // preload, so that the warm-up cannot overwrite the preloaded records.
@@ -132,7 +132,7 @@ async function measure(
 ): Promise<RunOutcome | undefined> {
   const { plan, store, note } = options;
   if (!needProxy(plan.faults)) return new MeasuredRun(options).run();
-  if (plan.mode.kind === 'max')
+  if (!wholeLoad(groupPlans(plan)).isOpen)
     note('The proxy for delay and reset faults lowers the maximum throughput; use --rate for a fixed load.');
   // A store that rkv did not start has a single endpoint, which may be listed more than once.
   const proxies = await FaultProxies.start(store?.nodes ?? plan.endpoints.slice(0, 1), plan.randomSeed);

@@ -3,8 +3,7 @@
 
 import { SlicedWork, type Steps } from '../../platform/sliced-work.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { asideNames, groupsOf, hasServiceTimes } from '../config/client-groups.js';
-import { SliceTimeline } from '../faults/index.js';
+import { asideNames, groupPlans, groupsOf, hasGroups, operationNames } from '../config/client-groups.js';
 import { plannedMs, type WindowReport } from '../load/load-plan.js';
 import { measuredShare } from '../load/resource-probe.js';
 import type { RunWatch } from '../report/live/run-watch.js';
@@ -20,15 +19,14 @@ import { CollectedWindow, type MergedWindow, WindowMerger } from './collected-wi
 import { GroupTally } from './group-tally.js';
 import { LoadTally } from './load-tally.js';
 import type { RunFiles } from './run-files.js';
-import { RunTotals } from './run-totals.js';
+import { newRunTotals } from './group-reports.js';
 
 type LiveFigures = Pick<LiveState, 'opsPerSecond' | 'operations' | 'schedule'>;
 
 export class RunCollector extends LoadTally {
   /** Empty in a run without groups, which is its own only group. */
   readonly groups: readonly GroupTally[];
-  /** Fine-grained counts for measuring faults. Empty in a run without faults. */
-  readonly timeline = new SliceTimeline();
+  readonly #aside: readonly string[];
   readonly #names: readonly string[];
   readonly #merger: WindowMerger;
   readonly #window: CollectedWindow;
@@ -43,15 +41,16 @@ export class RunCollector extends LoadTally {
   #startedMs = 0;
 
   constructor(plan: BenchPlan, files: RunFiles, sinks?: LiveSinks, watch?: RunWatch) {
-    const names = plan.operations.map(({ name }) => name);
-    super(plan, new RunTotals(names, hasServiceTimes(plan), asideNames(plan)));
-    this.groups = plan.groups ? groupsOf(plan).map((group, _, all) => new GroupTally(group, all, plan)) : [];
+    const names = operationNames(plan);
+    super(plan, groupPlans(plan), newRunTotals(plan));
+    this.#aside = asideNames(plan);
+    this.groups = hasGroups(plan) ? groupsOf(plan).map((group, _, all) => new GroupTally(group, all, plan)) : [];
     this.#watcher = watch;
     this.#files = files;
     this.#sinks = sinks?.isEmpty === false ? sinks : undefined;
     this.#names = names;
-    const isOpen = plan.mode.kind === 'rate';
-    this.#merger = new WindowMerger(plan.threads, (window) => this.#work.begin(this.#complete(window)));
+    const { isOpen, threads } = this.whole;
+    this.#merger = new WindowMerger(threads, (window) => this.#work.begin(this.#complete(window)));
     this.#window = new CollectedWindow(names.length, isOpen);
     this.#live = {
       opsPerSecond: 0,
@@ -72,14 +71,13 @@ export class RunCollector extends LoadTally {
   *#add(thread: number, given: WindowReport): Steps {
     const report = this.#groupOf(thread)?.add(thread, given) ?? given;
     this.count(thread, report);
-    if (report.slices !== null) this.timeline.add(report.slices);
     yield;
     this.#files.thread(thread, report.toMs, report.thread);
     this.#merger.add(thread, report);
   }
 
   samples(thread: number, samples: Float64Array): void {
-    this.#groupOf(thread)?.renumber(samples);
+    this.#groupOf(thread)?.reports.renumber(samples);
     this.#files.samples(samples);
   }
 
@@ -120,7 +118,7 @@ export class RunCollector extends LoadTally {
     yield* window.take(fromMs, toMs, parts);
     this.countWindow(window, parts);
     yield;
-    this.#live = liveOf(this.plan, window);
+    this.#live = liveOf({ names: this.#names, aside: this.#aside }, window);
     const { opsPerSecond, operations } = this.#live;
     this.#history.push({ opsPerSecond, p99Ms: operations.map(({ p99Ms }) => p99Ms) });
     if (this.#history.length > historyMax) this.#history.shift();
@@ -134,19 +132,19 @@ export class RunCollector extends LoadTally {
   }
 }
 
-function liveOf(plan: BenchPlan, { fromMs, toMs, operations, schedule }: CollectedWindow): LiveFigures {
+function liveOf({ names, aside }: Record<'names' | 'aside', readonly string[]>, { fromMs, toMs, operations, schedule }: CollectedWindow): LiveFigures {
   const seconds = Math.max(toMs - fromMs, 1) / 1000;
   const shown = operations.map(({ ok, latencies }, index): LiveOperation => {
     const statistics = latencyStatistics(latencies);
     return {
-      name: plan.operations[index]!.name,
+      name: names[index]!,
       opsPerSecond: ok / seconds,
       p50Ms: statistics?.p50,
       p99Ms: statistics?.p99,
     };
   });
   return {
-    opsPerSecond: shown.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0),
+    opsPerSecond: shown.filter(({ name }) => !aside.includes(name)).reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0),
     operations: shown,
     schedule:
       schedule === undefined

@@ -7,7 +7,7 @@ import type { Delivery } from '../../results/delivery.js';
 import { oneLine } from '../../results/format.js';
 import type { AgentReport } from '../../results/schema.js';
 import { type BenchPlan, startsStore } from '../config/bench-plan.js';
-import { type ClientGroup, groupsOf } from '../config/client-groups.js';
+import { type ClientGroup, groupsOf, withLoads } from '../config/client-groups.js';
 import { isConsumer, topicPrefix, topicsOf } from '../config/delivery.js';
 import type { Driver } from '../config/driver.js';
 import { plannedMs } from '../load/load-plan.js';
@@ -20,13 +20,8 @@ const driftShare = 15e-6;
 
 /** Returns the plan with topics that no other run has. */
 export function withOwnTopics(plan: BenchPlan): BenchPlan {
-  if (plan.groups === undefined) return plan;
   const token = randomBytes(8).toString('hex');
-  const groups = plan.groups.map((group) => {
-    const { delivery } = group.load;
-    return delivery ? { ...group, load: { ...group.load, delivery: { ...delivery, token } } } : group;
-  });
-  return { ...plan, groups };
+  return withLoads(plan, ({ delivery }) => delivery && { delivery: { ...delivery, token } });
 }
 
 interface EndedRun {
@@ -53,7 +48,7 @@ export function deliveriesOf({ plan, driver, ends, agents = [] }: EndedRun): Del
       const receipts = consumed.map((one) => one.receipts);
       const reason = consumed.find(({ disconnects }) => disconnects > 0)?.disconnectReason;
       return {
-        ...{ group: group.name, from, via, promises },
+        group: group.name, from, via, promises,
         counts: isWhole ? countDeliveries({ promises, producers }, acknowledged, receipts) : null,
         foreign: consumed.reduce((sum, { foreign }) => sum + foreign, 0),
         disconnects: consumed.reduce((sum, { disconnects }) => sum + disconnects, 0),
@@ -77,7 +72,7 @@ export async function removeTopics(run: BenchPlan, driver: Driver): Promise<stri
         await withMaintenance({ plan, driver }, async (store) => store.deleteKeys!(Buffer.from(prefix)));
     } catch (error) {
       problems.push(
-        `The keys that begin with ${prefix} may remain (${oneLine(reasonOf(error)).split(';')[0]}); delete them.`,
+        `The keys that begin with ${prefix} may remain (${oneLine(redactText(reasonOf(error))).split(';')[0]}); delete them.`,
       );
     }
   }

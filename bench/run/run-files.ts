@@ -12,7 +12,7 @@ import {
   type PercentileRow,
 } from '../../results/tables.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { hasServiceTimes } from '../config/client-groups.js';
+import { groupPlans, operationNames, operationsOf, wholeLoad } from '../config/client-groups.js';
 import { concludeRun } from '../judge/conclude-run.js';
 import type { ThreadReport } from '../load/load-plan.js';
 import {
@@ -56,7 +56,7 @@ export class RunFiles {
 
   /** Rejects if the files cannot be written. Creates nothing. */
   static async check(plan: BenchPlan): Promise<void> {
-    const colliding = collidingOperations(plan.operations.map(({ name }) => name));
+    const colliding = collidingOperations(operationNames(plan));
     if (colliding !== undefined) {
       const message = `"${colliding[0]}" and "${colliding[1]}" would write to the same files; rename one of them`;
       throw new ConfigurationError([{ path: 'operations', message }]);
@@ -81,15 +81,15 @@ export class RunFiles {
   private constructor(plan: BenchPlan, { id, path }: { id: string; path: string }) {
     this.id = id;
     this.folder = path;
-    this.#operations = plan.operations.map(({ name }) => name);
-    const isOpen = plan.mode.kind === 'rate';
-    this.#hasService = hasServiceTimes(plan);
+    this.#operations = operationNames(plan);
+    const { isOpen, hasServiceTimes, threads } = wholeLoad(groupPlans(plan));
+    this.#hasService = hasServiceTimes;
     this.#tables = new WindowTables(path, this.#operations, { hasService: this.#hasService });
     this.#schedule = isOpen ? new ScheduleFile(path) : undefined;
     this.#measurements = new MeasurementsFile(path);
     this.#log = new HistogramLog(path);
     this.#samples = plan.raw ? new SamplesFiles(path, this.#operations) : undefined;
-    this.trace = plan.record ? new TraceFile(path, recordedOperations(plan), plan.threads) : undefined;
+    this.trace = plan.record ? new TraceFile(path, recordedOperations(plan), threads) : undefined;
     this.attempt('errors.csv', () => writeErrorsFile(path, []));
   }
 
@@ -239,8 +239,8 @@ export class RunFiles {
 }
 
 /** Describes operations as a replay runs them: `get_own_puts` becomes a `get` of the recorded key. */
-function recordedOperations({ operations }: BenchPlan): RecordedOperation[] {
-  return operations.map(({ name, operation = name, steps }) => {
+function recordedOperations(plan: BenchPlan): RecordedOperation[] {
+  return operationsOf(plan).map(({ name, operation = name, steps }) => {
     if (steps !== undefined) return { name, steps };
     const asked = operation === 'get_own_puts' ? 'get' : operation;
     return asked === name ? { name } : { name, operation: asked };

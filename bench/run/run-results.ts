@@ -16,12 +16,10 @@ import type {
 } from '../../results/schema.js';
 import { formatEndpoint } from '../../results/text/formats.js';
 import { type BenchPlan, startsStore } from '../config/bench-plan.js';
-import { groupAnnotations, periodOf } from '../config/client-groups.js';
+import { groupAnnotations, operationsOf, periodOf } from '../config/client-groups.js';
 import { configOf } from '../config/recorded-settings.js';
-import { redactOutcome } from '../config/redact-plan.js';
 import { explainsSilence, faultAnnotations } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
-import { faultReports } from '../faults/measure-faults.js';
 import { verdictOfGroups } from '../judge/judge-groups.js';
 import { isMostlyPaused } from '../judge/judge-pauses.js';
 import { runningVerdictOf, type VerdictInput, verdictOf } from '../judge/verdict.js';
@@ -35,7 +33,8 @@ import { besideOthers, groupSteadyState } from './group-results.js';
 import type { GroupTally } from './group-tally.js';
 import type { LoadTally } from './load-tally.js';
 import type { RunCollector } from './run-collector.js';
-import { isConstantLoad } from './success-watch.js';
+import { type GroupPlan, type RunSettings } from '../config/plan-types.js';
+import { reportsOfFaults } from './fault-results.js';
 
 interface ResultsInput {
   id: string;
@@ -95,7 +94,7 @@ export function resultsOf(input: ResultsInput): Results {
       input,
     ),
     ...measured,
-    ...(plan.groups && { groups: groups.map(groupResults) }),
+    ...(groups.length > 0 && { groups: groups.map(groupResults) }),
     ...(input.deliveries?.length && { deliveries: input.deliveries }),
     ...(intervals && { intervals }),
     generator,
@@ -125,13 +124,13 @@ export function verdictSoFar(run: RunSoFar): Verdict | null {
 }
 
 /** The whole run, or one of its groups. */
-type Load = Omit<RunSoFar, 'collector'> & { collector: LoadTally };
+type Load = Omit<RunSoFar, 'collector' | 'plan'> & { plan: RunSettings; collector: LoadTally };
 
 function threadHealth(load: Load) {
   const { loopDelays, busyShares } = load.collector.health;
   return {
     loadThreadUtilization: busyShares.max,
-    scheduleLagMs: lagsOf(load),
+    scheduleLagMs: lagsOf(load.collector),
     eventLoopDelayMs: { p99: loopDelays.p99Ms },
   };
 }
@@ -189,7 +188,7 @@ function groupResults({ load, tally, facts: { total, schedule, steadyState } }: 
     scheduleLagMs,
     loadThreadUtilization,
     steadyState,
-    beside: tally.group.role.isIdle && !tally.plan.delivery ? [] : besideOthers(tally),
+    beside: tally.group.role.isIdle && !tally.group.plan.delivery ? [] : besideOthers(tally),
   };
 }
 
@@ -208,7 +207,7 @@ function judge(
     const input = verdictInput({ ...facts, generator, faults }, { ...load, ends });
     const own = {
       end: ends.length === 0 ? input.end : runEnd(ends, false),
-      load: { operations: run.plan.operations, preload: plan.preload },
+      load: { operations: operationsOf(run.plan), preload: plan.preload },
       isSteadyLoad: input.isSteadyLoad && tally.stretches.every(({ isConstant }) => isConstant),
     };
     return { name, input: { ...input, ...own } };
@@ -231,11 +230,11 @@ type MeasuredFacts = Pick<Results, 'total' | 'operations' | 'errors'> & {
 function measuredFacts({ plan, collector, machine }: Load, unstarted = 0): MeasuredFacts {
   const { totals, series, measuredMs, endMs } = collector;
   return {
-    ...totals.statistics({ measuredSeconds: measuredMs / 1000, timeoutMs: plan.timeoutMs, unstarted }),
+    ...totals.statistics({ measuredSeconds: measuredMs / 1000, timeoutMs: collector.whole.timeoutMs, unstarted }),
     schedule: scheduleOutcome({ plan, collector }),
     steadyState: steadyStateOf({
       ...series.until(endMs),
-      isConstant: isConstantLoad(plan),
+      isConstant: collector.whole.isConstant,
       // If rkv did not start the store, its CPU time cannot be told apart from that of other programs.
       machine: capacities(machine, { fromMs: plan.warmUpMs, countsOthers: startsStore(plan) }),
     }),
@@ -252,11 +251,6 @@ function unstartedCount({ plan, collector: { totals, health } }: Load): number {
   const { ok, failed, dropped, offered, outside } = totals;
   if (ok + failed + outside.ok + outside.failed >= plan.operationsMax) return 0;
   return Math.max(0, Math.min(health.backlog, offered - ok - failed - dropped));
-}
-
-function reportsOfFaults({ plan, collector, faultOutcomes, topology }: RunSoFar): FaultReport[] {
-  const { timeline, endMs } = collector;
-  return faultReports(faultOutcomes.map(redactOutcome), { ...plan, timeline, endMs, topology });
 }
 
 function runFacts(input: ResultsInput): Results['run'] {
@@ -285,7 +279,7 @@ function runEnd(ends: readonly ThreadEnd[], isInterrupted: boolean): RunEnd {
 }
 
 function scheduleOutcome({ plan, collector }: Pick<Load, 'plan' | 'collector'>): ScheduleOutcome | null {
-  if (plan.mode.kind !== 'rate') return null;
+  if (!collector.whole.isOpen) return null;
   const { totals, health, measuredMs } = collector;
   // The offered rate covers the planned phase, not the extra time that its last operations took.
   const offeredMs = Math.min(measuredMs, plan.durationMs);
@@ -300,7 +294,7 @@ function scheduleOutcome({ plan, collector }: Pick<Load, 'plan' | 'collector'>):
   };
 }
 
-function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInput) {
+function generatorFacts({ collector, ends, resources, agents }: ResultsInput) {
   const { totals, health } = collector;
   // CPU time covers the whole run, so the operation count must include warm-up and cool-down too.
   const ended = totals.ok + totals.failed + totals.outside.ok + totals.outside.failed;
@@ -311,9 +305,9 @@ function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInp
     machineCpuShare: resources.machineCpuShare,
     loadThreadUtilization: health.busyShares.max,
     ...(resources.proxyUtilization === undefined ? {} : { proxyUtilization: resources.proxyUtilization }),
-    scheduleLagMs: lagsOf({ plan, collector }),
+    scheduleLagMs: lagsOf(collector),
     ...(wakes.length === 0 ? {} : { wakeLateMs: Math.max(...wakes) }),
-    ...(plan.mode.kind === 'rate' && { pacing: ends.every((end) => end.hasPolled) ? 'busy-poll' : 'sleep' }),
+    ...(collector.whole.isOpen && { pacing: ends.every((end) => end.hasPolled) ? 'busy-poll' : 'sleep' }),
     pauses: mergePauses(ends),
     eventLoopDelayMs: { p99: health.loopDelays.p99Ms, max: health.loopDelays.maxMs },
     gcPauses: { count: health.gcPauses, totalMs: health.gcMs, maxMs: health.gcMaxMs },
@@ -324,8 +318,8 @@ function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInp
   } satisfies Results['generator'];
 }
 
-function lagsOf({ plan, collector }: Pick<Load, 'plan' | 'collector'>): LatencyStatistics | null {
-  return plan.mode.kind === 'rate' ? latencyStatistics(collector.totals.lags) : null;
+function lagsOf(collector: LoadTally): LatencyStatistics | null {
+  return collector.whole.isOpen ? latencyStatistics(collector.totals.lags) : null;
 }
 
 interface JudgedFacts extends MeasuredFacts {
@@ -360,7 +354,7 @@ function verdictInput(
     failed: total.failed,
     unmeasured: collector.totals.outside.ok + collector.totals.outside.failed,
     operations,
-    load: plan,
+    load: collector.loads[0]!,
     errors,
     end: 'completed',
     plannedSeconds: plannedSeconds(plan),
@@ -369,7 +363,7 @@ function verdictInput(
     busyShare: generator.loadThreadUtilization,
     proxyBusyShare: generator.proxyUtilization,
     serversLost,
-    workers: plan.concurrentWorkers,
+    workers: collector.whole.concurrentWorkers,
     keylessWorkers: ends.reduce((sum, { keylessWorkers = 0 }) => sum + keylessWorkers, 0),
     responseTimeMs,
     serviceTimeMs,
@@ -383,12 +377,12 @@ function verdictInput(
     agents,
     // Drift reaches all sides of a run in slices alike, so such a run need not be long enough to test for it.
     isSteadyLoad:
-      isConstantLoad(plan) && plan.faults.length + faults.length === 0 && slicedSides === undefined,
+      collector.whole.isConstant && plan.faults.length + faults.length === 0 && slicedSides === undefined,
     steadyState:
       slicedSides === undefined
         ? steadyState
         : { ...steadyState, throughput: null, medianResponseTime: null, stretch: null },
-    silences: unexplainedSilences(collector, plan, { faults, serviceP99Ms: serviceTimeMs?.p99 ?? 0 }).filter(
+    silences: unexplainedSilences(collector, { faults, serviceP99Ms: serviceTimeMs?.p99 ?? 0 }).filter(
       (silence) => !isMostlyPaused(silence, pauses),
     ),
     pauses,
@@ -396,28 +390,27 @@ function verdictInput(
   };
 }
 
-function plannedSeconds({ durationMs }: BenchPlan): number | null {
+function plannedSeconds({ durationMs }: RunSettings): number | null {
   return Number.isFinite(durationMs) ? durationMs / 1000 : null;
 }
 
 /** Returns the periods without a successful operation that no fault explains. */
 function unexplainedSilences(
-  { silences, totals, measuredMs }: LoadTally,
-  plan: BenchPlan,
+  { silences, totals, measuredMs, plan, whole, loads }: LoadTally,
   { faults, serviceP99Ms }: { faults: readonly FaultReport[]; serviceP99Ms: number },
 ): Silence[] {
   const telling = silences.significant({
     ok: totals.ok,
     measuredMs: Math.min(measuredMs, plan.durationMs),
-    offered: plan.mode.kind === 'rate' ? totals.offered : null,
-    pauseMs: serviceP99Ms + thinkTimeMs(plan),
+    offered: whole.isOpen ? totals.offered : null,
+    pauseMs: serviceP99Ms + Math.max(...loads.map(thinkTimeMs)),
   });
   return telling.filter(
     (silence) => !faults.some((fault) => explainsSilence(fault, silence, plan.reportIntervalMs)),
   );
 }
 
-function thinkTimeMs({ mode, operations }: BenchPlan): number {
+function thinkTimeMs({ mode, operations }: GroupPlan): number {
   const ofAll = mode.kind === 'max' ? (mode.thinkTime?.meanMs ?? 0) : 0;
   return Math.max(ofAll, ...operations.map(({ thinkTime }) => thinkTime?.meanMs ?? 0));
 }

@@ -2,7 +2,7 @@
 // and turns the findings into the `verification` of results.json.
 import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { BenchPlan, GroupPlan } from '../config/bench-plan.js';
 import type { PlannedVerification } from '../config/plan-verification.js';
 import { writeOnceRate } from '../config/plan-write-once.js';
 import type { FoundDriver } from '../load/find-driver.js';
@@ -41,13 +41,15 @@ import { type FinalReadsContext, readBack } from './read-back.js';
 import { forEachRecord } from './recorded-operations.js';
 import { writeHistory } from './write-history.js';
 import { WriteOnceKeys } from './write-once-keys.js';
+import { groupPlans } from '../config/client-groups.js';
+import { readingLoad, verifyingLoad } from '../config/plan-group-verification.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 
 /** A violation with a printable key. */
 type NamedViolation = Omit<Violation, 'key'> & { readonly key: string };
 
-type AuditContext = Omit<FinalReadsContext, 'driver'> & { found: FoundDriver };
+type AuditContext = Omit<FinalReadsContext, 'driver' | 'plan'> & { plan: BenchPlan; found: FoundDriver };
 
 const interrupted = 'the run was interrupted';
 /**
@@ -57,6 +59,8 @@ const interrupted = 'the run was interrupted';
 const corruptReadsMax = 1000;
 /** The maximum number of keys that are read after the run only because the store refused to write them. */
 const refusedKeysMax = 1_000_000;
+/** Groups may preload the same key, so each numbers its writes in a range of its own. */
+const sequencesPerPreload = 2 ** 29;
 
 export class RunVerification {
   readonly #plan: PlannedVerification;
@@ -87,14 +91,14 @@ export class RunVerification {
   }
 
   /** Returns `plan` set up to write and recognize the values of this run. */
-  scoped(plan: BenchPlan, firstSequence = 0): BenchPlan {
+  scoped<Plan extends BenchPlan | GroupPlan>(plan: Plan, firstSequence = 0): Plan {
     return { ...plan, verify: { ...this.#plan, scope: { run: this.#run, firstSequence } } };
   }
 
   /** Makes a preload record its puts, so that they count as acknowledged writes. */
-  preloadOptions(plan: BenchPlan): Pick<LoadContext, 'plan' | 'onOperations'> {
+  preloadOptions(plan: GroupPlan, part: number): Pick<LoadContext, 'plan' | 'onOperations'> {
     return {
-      plan: this.scoped(plan, preloadSequenceFirst),
+      plan: this.scoped(plan, preloadSequenceFirst + part * sequencesPerPreload),
       onOperations: (report) => {
         // Record the preload's puts under the reserved `auditorNumber`. The preload's workers have the same
         // numbers as the run's workers, and must not be mistaken for them.
@@ -140,7 +144,8 @@ export class RunVerification {
   }
 
   /** Starts the write-once keys, if the run has any. Call this just before the load starts. Never rejects. */
-  async startWriting({ plan, found, host, signal, note }: AuditContext): Promise<void> {
+  async startWriting({ plan: run, found, host, signal, note }: AuditContext): Promise<void> {
+    const plan = verifyingLoad(run);
     const rate = writeOnceRate(plan, found.driver);
     if (typeof rate === 'string') {
       this.#noWriteOnce = rate;
@@ -164,7 +169,7 @@ export class RunVerification {
   async readCounters(context: AuditContext): Promise<void> {
     if (context.found.driver.forgetsAtClose === true) return;
     const names = new Map<number, Buffer>();
-    for (const name of countersOf(context.plan)) names.set(hashKey(name, 0, name.length), name);
+    for (const load of groupPlans(context.plan)) for (const name of countersOf(load)) names.set(hashKey(name, 0, name.length), name);
     if (names.size === 0) return;
     context.note(`Verifying: reading the initial values of ${counted(names.size, 'counter')} ...`);
     this.#initialProblem = await this.#read(context, new Set(names.keys()), (key) => names.get(key)!);
@@ -227,7 +232,7 @@ export class RunVerification {
   ): Promise<string | undefined> {
     const names = this.#names;
     return readBack(
-      { ...context, plan: this.scoped(context.plan), driver: found.reference },
+      { ...context, plan: this.scoped(readingLoad(context.plan)), driver: found.reference },
       {
         areCounters: counterName !== undefined,
         pending: () => {

@@ -1,29 +1,26 @@
 // Feeds the search for silences. A constant load is watched in slices of 100 ms. A load that varies is watched in
 // report windows, because only they record how many operations were due.
 import { stallMs } from '../../results/outage.js';
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { RunSettings } from '../config/plan-types.js';
 import type { WindowReport } from '../load/load-plan.js';
 import { addSuccesses, fineSliceMs, SilenceWatch } from '../statistics/index.js';
-import { isConstant } from '../workload/schedule/index.js';
 import type { CollectedWindow } from './collected-window.js';
-
-export function isConstantLoad({ trace, mode }: BenchPlan): boolean {
-  return trace === undefined && (mode.kind === 'max' || isConstant(mode.schedule.profile));
-}
 
 export class SuccessWatch {
   readonly silences = new SilenceWatch(stallMs);
-  readonly #plan: BenchPlan;
+  readonly #plan: RunSettings;
+  readonly #isConstant: boolean;
   /** Successes in the slices from `#slice` on. */
   readonly #pending = new Map<number, number>();
   #slice = 0;
 
-  constructor(plan: BenchPlan) {
+  constructor(plan: RunSettings, isConstant: boolean) {
+    this.#isConstant = isConstant;
     this.#plan = plan;
   }
 
   add({ fromMs, toMs, operations, schedule }: CollectedWindow, parts: readonly WindowReport[]): void {
-    if (!isConstantLoad(this.#plan)) {
+    if (!this.#isConstant) {
       const ok = operations.reduce((sum, operation) => sum + operation.ok, 0);
       this.#note({ fromMs, toMs, ok, offered: schedule?.offered ?? null });
       return;

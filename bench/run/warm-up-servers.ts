@@ -6,6 +6,9 @@ import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.j
 import type { LoadPlan, WindowReport } from '../load/load-plan.js';
 import { type LoadHost, LoadThreads } from '../load/load-threads.js';
 import { hasSettled, LatencyHistogram, latencyStatistics, settlingWindows } from '../statistics/index.js';
+import { groupPlans, type WholeLoad, wholeLoad } from '../config/client-groups.js';
+import { threadPlans } from '../load/thread-plans.js';
+import { unmeasuredPlan } from '../load/unmeasured-plan.js';
 
 /** After this long the measurement starts anyway, and its steady-state test reports any remaining trend. */
 const warmUpMsMax = 60_000;
@@ -22,11 +25,9 @@ interface WarmUpOptions {
 export async function warmUpServers({ plan, driver, host, signal, note }: WarmUpOptions): Promise<void> {
   if (plan.warmsUntilSteady !== true || plan.trace !== undefined) return;
   note(`Warming up the servers until they are steady, for ${warmUpMsMax / 1000} s at most ...`);
-  const speeds = new SpeedSeries(plan);
-  const load = warmUpPlan(plan);
+  const speeds = new SpeedSeries(wholeLoad(groupPlans(plan)));
   const threads = new LoadThreads({
-    plan: load,
-    driver,
+    plans: threadPlans(plan, driver).map(warmUpPlan),
     host,
     events: {
       onWindow: (_thread, report) => {
@@ -41,7 +42,7 @@ export async function warmUpServers({ plan, driver, host, signal, note }: WarmUp
     if (!(await openInTime(threads, signal))) return;
     signal.addEventListener('abort', stop, { once: true });
     threads.start();
-    await finishInTime(threads, { plan: load, signal });
+    await finishInTime(threads, { signal });
     if (signal.aborted) return;
     const seconds = speeds.complete.length * (windowMs / 1000);
     const how = hasSettled(speeds.complete) ? 'steady' : 'still not steady';
@@ -53,18 +54,10 @@ export async function warmUpServers({ plan, driver, host, signal, note }: WarmUp
 }
 
 /** Returns the run's load with all recording turned off. */
-function warmUpPlan(plan: BenchPlan): BenchPlan {
-  return {
-    ...plan,
-    warmUpMs: 0,
-    coolDownMs: 0,
-    durationMs: warmUpMsMax,
-    reportIntervalMs: windowMs,
-    sequentialIntStateDir: undefined,
-    shutdownOnError: false,
-    raw: false,
-    record: false,
-  };
+function warmUpPlan(plan: LoadPlan): LoadPlan {
+  // The values of a verified run need their header, or the run would find foreign ones.
+  const { mode, order, outcomes, verify } = plan;
+  return { ...unmeasuredPlan(plan), mode, order, outcomes, verify, durationMs: warmUpMsMax, reportIntervalMs: windowMs };
 }
 
 /** The servers' speed in each window: throughput in a closed loop, inverse median latency in an open loop. */
@@ -73,9 +66,9 @@ class SpeedSeries {
   readonly #isOpen: boolean;
   readonly #windows: { ok: number; threads: number; latencies: LatencyHistogram }[] = [];
 
-  constructor({ threads, mode }: BenchPlan) {
+  constructor({ threads, isOpen }: WholeLoad) {
     this.#threads = threads;
-    this.#isOpen = mode.kind === 'rate';
+    this.#isOpen = isOpen;
   }
 
   add({ index, isLast, measured }: WindowReport): void {

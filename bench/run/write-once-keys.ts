@@ -4,7 +4,7 @@
 import { reasonOf } from '../../platform/rkv-error.js';
 import { counted, oneLine } from '../../results/format.js';
 import type { Verification } from '../../results/schema.js';
-import type { BenchPlan } from '../config/bench-plan.js';
+import type { GroupPlan } from '../config/bench-plan.js';
 import type { Driver } from '../config/driver.js';
 import { deletesWriteOnceKeys, writeOnceKeysMax, writeOncePrefix } from '../config/plan-write-once.js';
 import type { OperationsReport } from '../load/load-plan.js';
@@ -62,7 +62,7 @@ export class WriteOnceKeys {
     this.#driver = driver;
     this.#stem = `${writeOncePrefix}${run.toString(36)}-`;
     const numbers = ['int_to_str', ['partitioned_sequential_int', writeOnceKeysMax]] as const;
-    const own: BenchPlan = {
+    const own: GroupPlan = {
       ...plan,
       operations: [{ name: getOrPut, weight: 1 }],
       keyGenerator: ['concat_binary', ['constant', this.#stem], numbers],

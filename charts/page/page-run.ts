@@ -14,6 +14,8 @@ export interface PageRun {
   /** The start time in ISO 8601 format. */
   readonly startedAt: string;
   readonly operations: readonly string[];
+  /** The client groups, with the indexes of their requests or deliveries in `operations`. */
+  readonly groups?: readonly { name: string; isConsumer: boolean; operations: readonly number[] }[];
   readonly phases: PagePhases;
   readonly activity: PageActivity;
   readonly windows: readonly PageWindow[];

@@ -8,6 +8,7 @@ import { FaultControls } from './fault-controls.js';
 import { formatDuration } from './ink.js';
 import { filePath } from './links.js';
 import type { PageRun, PageWindow } from './page-run.js';
+import { requestsOf, summedRate } from './window-lines.js';
 
 /** Sends a command to the run. Resolves with an error message, or undefined on success. */
 export type Command = (path: 'stop' | 'again' | 'fault', text?: string) => Promise<string | undefined>;
@@ -172,17 +173,16 @@ function metricsOf(run: PageRun): [string, string][] {
       : [];
   const latest = windows.at(-1);
   const slowest = Math.max(0, ...(latest?.operations.map(({ p99 }) => p99 ?? 0) ?? []));
-  const errors = run.errorCount ?? windows.reduce((sum, window) => sum + countOf(window, 'failed'), 0);
-  const seconds = latest === undefined ? 0 : latest.to - latest.from;
+  const errors = run.errorCount ?? windows.reduce((sum, window) => sum + failedIn(window), 0);
   return [
     status,
     ...left,
-    ['Latest ops/s', formatRate(seconds > 0 ? countOf(latest!, 'ok') / seconds : 0)],
+    ['Latest ops/s', formatRate((latest && summedRate(latest, requestsOf(run))) ?? 0)],
     ['Latest p99, slowest operation', slowest === 0 ? '–' : formatLatency(slowest)],
     ['Errors so far', errors.toLocaleString('en-US')],
   ];
 }
 
-function countOf({ operations }: PageWindow, field: 'ok' | 'failed'): number {
-  return operations.reduce((sum, operation) => sum + operation[field], 0);
+function failedIn({ operations }: PageWindow): number {
+  return operations.reduce((sum, operation) => sum + operation.failed, 0);
 }

@@ -1,5 +1,5 @@
 // Turns the windows of a run into the lines of a panel.
-import type { PageOperation, PageWindow } from './page-run.js';
+import type { PageOperation, PageRun, PageWindow } from './page-run.js';
 import type { Line } from './time-panel.js';
 
 /** Plots each value at the midpoint of its window. */
@@ -36,6 +36,16 @@ export function rateOf(window: PageWindow, chosen: number | undefined): number |
     chosenOf(window, chosen).reduce((sum, { ok }) => sum + ok, 0),
     window,
   );
+}
+
+/** Returns the rate of these operations together. */
+export function summedRate(window: PageWindow, operations: readonly number[]): number | null {
+  return perSecond(operations.reduce((sum, index) => sum + (window.operations[index]?.ok ?? 0), 0), window);
+}
+
+/** Returns the operations that count in a run's throughput, which deliveries and connects do not. */
+export function requestsOf({ operations, groups }: Pick<PageRun, 'operations' | 'groups'>): number[] {
+  return groups?.flatMap((group) => (group.isConsumer ? [] : group.operations)) ?? [...operations.keys()];
 }
 
 export function failuresOf(window: PageWindow, chosen: number | undefined): number | null {

@@ -10,6 +10,7 @@ export function outputSection(results: Results, folder: string | undefined): Sec
     parts: [
       ...metricsNotes(results),
       ...storeDataNotes(results),
+      ...(results.topicsLeft ?? []).map((note) => ({ note, isWarning: true })),
       ...unwrittenNotes(results.unwritten),
       ...(folder === undefined ? [] : [...recordedParts(results, folder), verbatim('Files', folder)]),
     ],

@@ -58,7 +58,9 @@ function nameOf(key: string): string {
 }
 
 export function configurationSection({ config }: Results): Section {
-  const { concurrentWorkers, threads, connections, operations } = config;
+  const { operations } = config;
+  const ofLoads = (textOf: (load: Results['config']) => string): string =>
+    config.groups === undefined ? textOf(config) : Object.entries(config.groups).map(([name, load]) => `${name}: ${textOf(load)}`).join('; ');
   const stepsOf = ({ steps = [] }: (typeof operations)[number]): string =>
     steps.map((step) => ('waitMs' in step ? `wait ${step.waitMs} ms` : step.operation)).join(', ');
   const mix = tableOf(operations, [
@@ -73,10 +75,10 @@ export function configurationSection({ config }: Results): Section {
         ['Driver', config.driver],
         [
           'Workers',
-          `${formatCount(concurrentWorkers)} in ${counted(threads, 'thread')}, connections ${connections}`,
+          ofLoads(({ concurrentWorkers, threads, connections }) => `${formatCount(concurrentWorkers)} in ${counted(threads, 'thread')}, connections ${connections}`),
         ],
-        ['Keys', JSON.stringify(config.keyGenerator)],
-        ['Values', JSON.stringify(config.valueGenerator)],
+        ['Keys', ofLoads((load) => JSON.stringify(load.keyGenerator))],
+        ['Values', ofLoads((load) => JSON.stringify(load.valueGenerator))],
         ['Random numbers', `${config.randomAlgorithm}, seed ${config.randomSeed.join(', ')}`],
         ['Workload hash', config.workloadHash],
       ]),

@@ -8,7 +8,7 @@ import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { resolveCurrent } from '../../../results/current-run.js';
 import { readResults } from '../../../results/read-run.js';
 import type { Results } from '../../../results/schema.js';
-import type { BenchPlan } from '../../config/bench-plan.js';
+import type { GroupPlan } from '../../config/bench-plan.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import { modeFlags, type RunArguments } from '../../config/flags.js';
 import { resolveSpans } from '../../config/plan-schedule.js';
@@ -20,6 +20,8 @@ import { withLead } from '../../workload/schedule/index.js';
 import { dryRunOption } from '../dry-run.js';
 import { runPrepared } from '../run-command.js';
 import { replayedSettings, replayNotes } from './replayed-settings.js';
+import { groupPlans } from '../../config/client-groups.js';
+import { runOf } from '../../config/flat-plan.js';
 
 interface ReplayArguments extends RunArguments {
   folder?: string | undefined;
@@ -130,7 +132,7 @@ export async function prepareReplay(results: Results, given: RunArguments): Prom
     );
   const { settings, load } = replayedSettings(results, given);
   const prepared = await prepareRun(undefined, given, { ...settings, ...load });
-  const plan: BenchPlan = { ...prepared.plan, workload: config.workload };
+  const plan: GroupPlan = { ...groupPlans(prepared.plan)[0]!, workload: config.workload };
   if (config.schedule) {
     const profile = withLead({ ...config.schedule.profile, lead: [] }, plan.warmUpMs / 1000);
     plan.mode = { kind: 'rate', schedule: { ...config.schedule, profile } };
@@ -147,11 +149,11 @@ export async function prepareReplay(results: Results, given: RunArguments): Prom
       `The run was a closed loop: the operations of each worker and their order are the same, but their times depend on the store.${advice}`,
     );
   }
-  const hash = workloadHash(plan, await checkWorkload(plan));
+  const hash = workloadHash(runOf(plan), await checkWorkload(plan));
   if (config.workloadHash !== undefined && hash !== config.workloadHash) {
     notes.push(
       'The workload differs from that of the run: a file has changed, or a setting that is not in results.json.',
     );
   }
-  return { ...prepared, plan, notes };
+  return { ...prepared, plan: runOf(plan), notes };
 }

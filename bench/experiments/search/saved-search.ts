@@ -6,6 +6,7 @@ import type { BenchPlan } from '../../config/bench-plan.js';
 import { operationsMaxDefault } from '../../config/plan-verification.js';
 import { readSavedState, resumeRefused } from '../series/run-series.js';
 import type { Trial } from './trial.js';
+import { flatPlan } from '../../config/flat-plan.js';
 
 const chartedTrial = searchReportSchema.shape.trials.element;
 const savedSearchSchema = z.object({
@@ -38,7 +39,8 @@ export async function earlierTrials(
 }
 
 /** Identifies everything in a plan that affects a trial, except for the rate. */
-export function searchHash({ mode: _, testDir: __, ...plan }: BenchPlan): string {
+export function searchHash(run: BenchPlan): string {
+  const { mode: _, testDir: __, ...plan } = flatPlan(run);
   // In version 0.1, the default of `verify.operationsMax` was 1,000,000. Hashing that value in place of the
   // current default lets searches from that version be resumed.
   if (plan.verify?.operationsMax === operationsMaxDefault)

@@ -9,6 +9,7 @@ import { LoadLoop } from '../load-loop.js';
 import { driverOptionsOf, type LoadParts, type OpenLoad, openingMax } from '../open-load.js';
 import { WindowRecorder } from '../window-recorder.js';
 import { stamp, stampMark } from './message-stamp.js';
+import { SliceCounts } from '../../faults/slice-timeline.js';
 
 const resubscribePauseMs = 100;
 const drainCheckMs = 20;
@@ -120,6 +121,7 @@ class ConsumerLoad implements OpenLoad {
       startEpochMs: () => clock.startEpochMs,
       takeSchedule: () => null,
       takeThread: () => probe.take(0, 0),
+      slices: plan.countsSlices === true ? new SliceCounts() : undefined,
     });
   }
 

@@ -4,7 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { PageActivity, PageRun } from '../../../charts/page/page-run.js';
 import type { Topology } from '../../../results/fault-schema.js';
 import type { Verdict } from '../../../results/schema.js';
-import { groupAnnotations } from '../../config/client-groups.js';
+import { groupAnnotations, operationNames } from '../../config/client-groups.js';
 import { describeLoad } from '../../config/describe-load.js';
 import type { FaultOutcome } from '../../faults/fault-runner.js';
 import { LiveRun } from './live-run.js';
@@ -12,6 +12,8 @@ import { pageChoices, planPageFault } from './page-faults.js';
 import { openPageServer, type PageServer } from './page-server.js';
 import type { RunWatch, WatchedRun, WatchedWindow } from './run-watch.js';
 import { readLastRun, readPageRun } from './stored-run.js';
+import { pageGroups } from '../../../charts/page-groups.js';
+import { configOf } from '../../config/recorded-settings.js';
 
 /** A page disconnects briefly when it is reloaded. After this long, it is assumed to be closed. */
 const absentMsMax = 3000;
@@ -68,7 +70,8 @@ export class LivePage implements RunWatch {
       load: describeLoad(plan),
       store,
       startedAt: new Date(startedAtMs).toISOString(),
-      operations: plan.operations.map(({ name }) => name),
+      operations: operationNames(plan),
+      ...pageGroups(configOf(plan), operationNames(plan)),
       phases: {
         warmUpSeconds: warmUpMs / 1000,
         measuredSeconds: Number.isFinite(durationMs) ? durationMs / 1000 : null,

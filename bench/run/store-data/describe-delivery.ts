@@ -1,10 +1,10 @@
 // Announces what a group that produces or consumes messages does to the store.
-import type { BenchPlan } from '../../config/bench-plan.js';
+import type { GroupPlan } from '../../config/bench-plan.js';
 import { isConsumer, topicsOf } from '../../config/delivery.js';
 import type { Driver } from '../../config/driver.js';
 
 /** Returns undefined for a consumer that only listens. */
-export function describeDelivery(plan: BenchPlan, place: string, driver: Driver): string | undefined {
+export function describeDelivery(plan: GroupPlan, place: string, driver: Driver): string | undefined {
   const { topicNoun, promises, command, remove } = driver.delivery![plan.delivery!.via]!;
   const [first, ...others] = topicsOf(plan);
   const topics =

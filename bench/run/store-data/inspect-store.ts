@@ -1,6 +1,6 @@
 // Looks at a store that rkv did not start, on a maintenance connection, to say where a run writes and what is there.
 import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
-import type { BenchPlan } from '../../config/bench-plan.js';
+import type { GroupPlan } from '../../config/bench-plan.js';
 import type { Driver, StoreMaintenance } from '../../config/driver.js';
 import { isSqlDialect } from '../../workload/custom-commands/sql-text.js';
 
@@ -11,21 +11,21 @@ export interface StoreContents {
 }
 
 /** Whether the store was there before the run. Some drivers find theirs without an endpoint, as DynamoDB's does. */
-export function isExistingStore({ cluster, store, endpoints }: BenchPlan, driver: Driver): boolean {
+export function isExistingStore({ cluster, store, endpoints }: GroupPlan, driver: Driver): boolean {
   return (
     cluster === undefined && store?.launch === undefined && (endpoints.length > 0 || driver.logsIn === true)
   );
 }
 
 /** Custom statements use their own tables, so the rows of the driver's table say nothing about them. */
-export function usesOwnTables({ operations, preload }: BenchPlan, driver: Driver): boolean {
+export function usesOwnTables({ operations, preload }: GroupPlan, driver: Driver): boolean {
   const all = [...operations, ...(preload === undefined ? [] : [preload])];
   return isSqlDialect(driver.takesCommands) && all.every(({ command }) => command !== undefined);
 }
 
 /** Calls `use` with an open maintenance connection, and closes it afterwards. */
 export async function withMaintenance<T>(
-  { plan, driver, isDryRun }: { plan: BenchPlan; driver: Driver; isDryRun?: true },
+  { plan, driver, isDryRun }: { plan: GroupPlan; driver: Driver; isDryRun?: true },
   use: (maintenance: StoreMaintenance) => Promise<T>,
 ): Promise<T> {
   const { timeoutMs, concurrentWorkers, driverOptions: settings } = plan;
@@ -42,7 +42,7 @@ export async function withMaintenance<T>(
 }
 
 /** Returns text such as `127.0.0.1:6379, db 0, which holds 1,234 keys`. */
-export function describePlace(plan: BenchPlan, { place, keys }: StoreContents = {}): string {
+export function describePlace(plan: GroupPlan, { place, keys }: StoreContents = {}): string {
   // An endpoint can be listed more than once to get more connections.
   const [first = `the ${plan.driver} store`, ...others] = new Set(plan.endpoints.map(formatEndpoint));
   const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');

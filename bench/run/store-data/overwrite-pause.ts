@@ -1,7 +1,7 @@
 // Gives a user at a terminal time to press Ctrl-C before a run overwrites keys in a store that holds data. It never
 // prompts, so that nothing can hang on it.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BenchPlan } from '../../config/bench-plan.js';
+import type { GroupPlan } from '../../config/bench-plan.js';
 
 const pauseMs = 5000;
 
@@ -22,7 +22,7 @@ export class OverwritePause {
     this.#waitMs = waitMs;
   }
 
-  isNeeded({ driver, endpoints, driverOptions, keyPrefix }: BenchPlan, mayHoldData: boolean): boolean {
+  isNeeded({ driver, endpoints, driverOptions, keyPrefix }: GroupPlan, mayHoldData: boolean): boolean {
     if (keyPrefix !== undefined) return false;
     const known = this.#stores.size;
     return this.#stores.add(JSON.stringify([driver, endpoints, driverOptions])).size > known && mayHoldData;

@@ -4,7 +4,7 @@
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { oneLine } from '../../../results/format.js';
-import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
+import { type BenchPlan, type GroupPlan, startsStore } from '../../config/bench-plan.js';
 import type { Driver, StoreMaintenance } from '../../config/driver.js';
 import { redactFault } from '../../config/redact-plan.js';
 import { describePlace, isExistingStore, usesOwnTables, withMaintenance } from './inspect-store.js';
@@ -30,11 +30,11 @@ export async function previewRun(plan: BenchPlan, driver: Driver): Promise<RunPr
     .map((command) => `A fault runs: ${oneLine(command.join(' '), 200)}`);
   const parts: RunPreview[] = [];
   for (const part of dataParts(plan, driver)) parts.push(await previewPart(part.plan, driver, part.group));
-  const lines = [...parts.flatMap((part) => part.lines), ...faults];
+  const lines = [...new Set(parts.flatMap((part) => part.lines)), ...faults];
   return { writes: parts.some(({ writes }) => writes), keys: parts[0]!.keys, lines };
 }
 
-async function previewPart(plan: BenchPlan, driver: Driver, group: string): Promise<RunPreview> {
+async function previewPart(plan: GroupPlan, driver: Driver, group: string): Promise<RunPreview> {
   if (!isExistingStore(plan, driver))
     return { writes: false, keys: null, lines: [ownStoreLine(plan, driver)] };
   const { place, keys, notes } = await withMaintenance({ plan, driver, isDryRun: true }, (store) =>
@@ -50,7 +50,7 @@ async function previewPart(plan: BenchPlan, driver: Driver, group: string): Prom
   return { writes: writes !== undefined, keys: keys ?? null, lines };
 }
 
-function ownStoreLine(plan: BenchPlan, driver: Driver): string {
+function ownStoreLine(plan: GroupPlan, driver: Driver): string {
   if (!startsStore(plan))
     return `This run has no endpoint, so the driver ${plan.driver} decides where it writes.`;
   const dataDir = plan.cluster?.dataDir;
@@ -61,7 +61,7 @@ function ownStoreLine(plan: BenchPlan, driver: Driver): string {
   );
 }
 
-async function inspect(store: StoreMaintenance, plan: BenchPlan, driver: Driver) {
+async function inspect(store: StoreMaintenance, plan: GroupPlan, driver: Driver) {
   const notes: string[] = [];
   const { keyPrefix = '' } = plan;
   if (driver.openMaintenance === undefined)

@@ -1,13 +1,16 @@
 // Prepares and restores the data of a whole run. Each client group has its own keys and may have its own store, so each
 // has a `StoreData`. Nothing is written until all of them are checked and announced.
-import type { BenchPlan } from '../../config/bench-plan.js';
+import type { BenchPlan, GroupPlan } from '../../config/bench-plan.js';
 import { groupsOf, unsentOperations } from '../../config/client-groups.js';
 import type { Driver } from '../../config/driver.js';
 import type { OverwritePause } from './overwrite-pause.js';
 import { type Restored, StoreData, type StoreDataOptions } from './store-data.js';
 import { describeWrites } from './written-keys.js';
 
-interface RunDataOptions extends StoreDataOptions {
+interface RunDataOptions extends Omit<StoreDataOptions, 'plan' | 'preload'> {
+  plan: BenchPlan;
+  /** Set in a verified run. `part` numbers the loads. */
+  preloadOf?: ((plan: GroupPlan, part: number) => StoreDataOptions['preload']) | undefined;
   /** Receives the announcement of which keys will be written. */
   onWrites(line: string): void;
   pause?: OverwritePause | undefined;
@@ -16,15 +19,17 @@ interface RunDataOptions extends StoreDataOptions {
 interface DataPart {
   /** Empty for the part of the run that belongs to no group. */
   readonly group: string;
-  readonly plan: BenchPlan;
+  readonly plan: GroupPlan;
 }
 
 /** Returns the plans that touch a store: the run's setup and teardown, and then each group. */
 export function dataParts(run: BenchPlan, driver: Driver): DataPart[] {
-  const { groups, ...top } = run;
-  if (groups === undefined) return [{ group: '', plan: run }];
+  const { loads: _, groupDefaults, ...settings } = run;
+  if (groupDefaults === undefined) return [{ group: '', plan: groupsOf(run)[0]!.plan }];
   const commands = {
-    ...top,
+...settings,
+...groupDefaults,
+verify: undefined,
     operations: unsentOperations,
     order: 'random' as const,
     threads: 1,
@@ -33,13 +38,13 @@ export function dataParts(run: BenchPlan, driver: Driver): DataPart[] {
   const parts = [...((run.setup ?? run.teardown) ? [{ name: '', plan: commands }] : []), ...groupsOf(run)];
   const preloads = new Set<string>();
   return parts.map(({ name, plan }) => {
-    const own = { ...plan, operations: plan.operations.length === 0 ? unsentOperations : plan.operations };
+    const load = { ...plan, operations: plan.operations.length === 0 ? unsentOperations : plan.operations };
     // A group that only reads deletes nothing, because its store may be a replica or hold the keys of others.
-    if (describeWrites(own, '', driver) === undefined) delete own.cleanUp;
-    const records = JSON.stringify([own.preload, own.keyPrefix, own.ttlMs, own.endpoints, own.driverOptions]);
-    if (preloads.has(records)) own.preload = undefined;
+    if (describeWrites(load, '', driver) === undefined) delete load.cleanUp;
+    const records = JSON.stringify([load.preload, load.keyPrefix, load.ttlMs, load.endpoints, load.driverOptions]);
+    if (preloads.has(records)) load.preload = undefined;
     preloads.add(records);
-    return { group: name, plan: own };
+    return { group: name, plan: load };
   });
 }
 
@@ -54,9 +59,9 @@ export class RunData {
 
   constructor(options: RunDataOptions) {
     this.#options = options;
-    this.#parts = dataParts(options.plan, options.found.driver).map((part) => ({
+    this.#parts = dataParts(options.plan, options.found.driver).map((part, index) => ({
       ...part,
-      data: new StoreData({ ...options, plan: part.plan }),
+      data: new StoreData({ ...options, plan: part.plan, preload: options.preloadOf?.(part.plan, index) }),
     }));
   }
 

@@ -2,7 +2,7 @@
 // list.
 
 import { oneLine } from '../../../results/format.js';
-import type { BenchPlan } from '../../config/bench-plan.js';
+import type { GroupPlan } from '../../config/bench-plan.js';
 import type { Driver } from '../../config/driver.js';
 import { everyKeyOf, keyListingContext, keyRangeOf } from '../../config/key-range.js';
 import { askedOf, type PlannedCommand, type PlannedOperation } from '../../config/plan-operations.js';
@@ -35,14 +35,14 @@ const inOrder = ['int_to_str', 'to_binstr', 'to_str', 'str_to_bin', 'bin_to_str'
  * Returns a sentence such as `This run writes keys 1 to 100000 of 127.0.0.1:6379.`, or undefined for a
  * read-only run. `place` describes the store. Commands with unknown keys are quoted.
  */
-export function describeWrites(plan: BenchPlan, place: string, driver: Driver): string | undefined {
+export function describeWrites(plan: GroupPlan, place: string, driver: Driver): string | undefined {
   if (plan.delivery !== undefined) return describeDelivery(plan, place, driver);
   return (
     [describeLoadWrites(plan, place), describeWriteOnce(plan, driver)].filter(Boolean).join(' ') || undefined
   );
 }
 
-function describeLoadWrites(plan: BenchPlan, place: string): string | undefined {
+function describeLoadWrites(plan: GroupPlan, place: string): string | undefined {
   const { preload, trace, keyPrefix = '', setup = [], teardown = [] } = plan;
   const writing = writingOperations(plan);
   const isSure =
@@ -82,7 +82,7 @@ export interface KeyList {
  * Lists every key that the operations and the preload may write, or explains why that is impossible. Setup
  * and teardown commands are not included.
  */
-export function listWrittenKeys(plan: BenchPlan): readonly KeyList[] | string {
+export function listWrittenKeys(plan: GroupPlan): readonly KeyList[] | string {
   const { preload, trace } = plan;
   const writing = writingOperations(plan);
   const cannot = `driver "${plan.driver}" cannot list the keys of its store, and`;
@@ -119,7 +119,7 @@ function listOf(spec: GeneratorSpec): KeyList | undefined {
  * Returns the operations that may write. Each step of a multi-step operation counts as a separate operation
  * with the same keys.
  */
-function writingOperations({ operations }: BenchPlan): PlannedOperation[] {
+function writingOperations({ operations }: GroupPlan): PlannedOperation[] {
   const commandOf = (step: string) => operations.find(({ name }) => name === step)?.command;
   const single = operations.flatMap((planned) => {
     if (stepsOf(planned) === undefined) return [planned];

@@ -15,6 +15,7 @@ import type { OpenSchedule } from '../../workload/schedule/index.js';
 import { hitRatios, preloadOf, type Trace, withExpiryCommands } from '../../workload/trace/index.js';
 import { type PreparedRun, prepareRun } from '../prepare-run.js';
 import { readTrace, traceFormats } from './read-trace.js';
+import { withLoads } from '../../config/client-groups.js';
 
 const text = { type: 'string', requiresArg: true } as const;
 export const traceOptions = {
@@ -139,10 +140,8 @@ export async function prepareTrace(
   const { verify } = prepared.plan;
   const preload = preloadsTraceKeys ? preloadOf(read.asOperations(), read.entries) : undefined;
   const plan: BenchPlan = {
-    ...prepared.plan,
+    ...withLoads(prepared.plan, () => ({ ...(preloadsTraceKeys && { preload: undefined }), mode: { kind: 'rate', schedule: scheduleOf(entries, speed) } })),
     ...spans,
-    ...(preloadsTraceKeys && { preload: undefined }),
-    mode: { kind: 'rate', schedule: scheduleOf(entries, speed) },
     operationsMax: Number.POSITIVE_INFINITY,
     trace: { file, sha256, speed, entries, preload },
     // The keys of a trace are bytes, regardless of the key generator.
@@ -197,7 +196,8 @@ async function readConfig(
 }
 
 /** Warns that --verify pads short values, to fit the header that identifies each write. */
-function lengthenedNotes({ verify, trace, operations }: BenchPlan): string[] {
+function lengthenedNotes({ verify, trace, loads }: BenchPlan): string[] {
+  const { operations } = loads[0].settings;
   if (verify === undefined || trace === undefined) return [];
   const { operation, valueBytes } = trace.entries;
   const isPut = operations.map((one) => askedOf(one).includes('put'));
