@@ -4,13 +4,13 @@ import { fileURLToPath } from 'node:url';
 import { ConfigurationError } from '../platform/configuration-error.js';
 import type { Conclusion } from '../results/checks.js';
 import type { Results } from '../results/schema.js';
+import { threadsOf } from './config/client-groups.js';
 import type { Driver } from './config/driver.js';
 import type { BenchConfigInput } from './config/schema.js';
 import { concludeRun } from './judge/conclude-run.js';
 import type { WindowFigures } from './report/sinks/index.js';
 import { prepareRun } from './run/prepare-run.js';
 import { runBench as runPlan } from './run/run-bench.js';
-import { threadsOf } from './config/client-groups.js';
 
 /** The same keys as in a configuration file. The driver may also be a module URL or a `Driver` object. */
 export type EmbeddedConfig = Omit<BenchConfigInput, 'driver'> & {

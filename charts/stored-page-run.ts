@@ -24,7 +24,11 @@ export function storedPageRun(
     store: results?.target.description ?? 'unknown store',
     startedAt: results?.run.startedAt ?? '',
     operations: tables.operations.map(({ name }) => name),
-    ...(results && pageGroups(results.config, tables.operations.map(({ name }) => name))),
+    ...(results &&
+      pageGroups(
+        results.config,
+        tables.operations.map(({ name }) => name),
+      )),
     phases: phasesOf(tables, windows),
     activity: 'ended',
     windows,
@@ -42,7 +46,11 @@ export function storedPageRun(
   };
 }
 
-export function loadText({ concurrentWorkers, mode, groups }: NonNullable<RunTables['results']>['config']): string {
+export function loadText({
+  concurrentWorkers,
+  mode,
+  groups,
+}: NonNullable<RunTables['results']>['config']): string {
   const workers = `${concurrentWorkers} ${concurrentWorkers === 1 ? 'worker' : 'workers'}`;
   if (groups !== undefined) return `${workers}, groups ${Object.keys(groups).join(', ')}`;
   return `${workers}, ${mode === 'max' ? 'closed loop' : 'open loop'}`;

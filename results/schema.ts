@@ -426,6 +426,10 @@ const generatorPauseSchema = z.object({
 });
 export type GeneratorPause = z.infer<typeof generatorPauseSchema>;
 
+/** What a load thread ran before the load. docs/reference/configuration.md has the rules. */
+const rehearsalSchema = z.enum(['none', 'brief', 'no-op', 'stand-in', 'own-cost']);
+export type Rehearsal = z.infer<typeof rehearsalSchema>;
+
 /** The load generator's own resource usage. With agents, each field is the sum or the worst value. */
 const generatorSchema = z.object({
   /** The generator's user and system CPU time per operation, including warm-up and cool-down. */
@@ -449,6 +453,8 @@ const generatorSchema = z.object({
   wakeLateMs: z.number().optional(),
   /** How an open loop waited between operations. It is `sleep` if any load thread slept. */
   pacing: z.enum(['busy-poll', 'sleep']).optional(),
+  /** One entry for each load, in the order of `groups`. */
+  rehearsals: z.array(rehearsalSchema).optional(),
   pauses: z.array(generatorPauseSchema).optional(),
   rssBytesMax: z.number(),
   /** Resident memory after one minute (or at the start of a shorter run) and at the end. */
@@ -603,6 +609,11 @@ export const resultsSchema = z.object({
     )
     .optional(),
   generator: generatorSchema,
+  /**
+   * Present if the store ran inside the load threads. `ownNsPerOp` is a thread's time per operation with a driver that does
+   * nothing. It is measured only for a closed loop without pauses.
+   */
+  inProcess: z.object({ ownNsPerOp: z.number().optional() }).optional(),
   annotations: z.array(annotationSchema),
 });
 export type Results = z.infer<typeof resultsSchema>;

@@ -109,7 +109,14 @@ function planLines(plan: BenchPlan): string[] {
   const groups = describeGroups(plan);
   const rows: Row[] = [
     ['driver', [plan.driver, describeStore(plan)].filter((part) => part !== '').join(', ')],
-    ['load', [workers, ...(hasGroups(plan) ? [] : [describeMode(plan.loads[0].settings.mode)]), describePhases(plan)].join(', ')],
+    [
+      'load',
+      [
+        workers,
+        ...(hasGroups(plan) ? [] : [describeMode(plan.loads[0].settings.mode)]),
+        describePhases(plan),
+      ].join(', '),
+    ],
     ...groupsOf(plan).flatMap(({ plan: own, role }, index): Row[] => [
       ['group', ...groups.slice(index, index + 1)],
       ...(role.isIdle ? [] : loadRows(own)),

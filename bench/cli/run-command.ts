@@ -71,11 +71,9 @@ export async function runConfigured(
 }
 
 /** Runs a prepared plan and returns the exit code. */
-export async function runPrepared(
-  { found, plan, notes }: PreparedRun,
-  given: OneRunArguments,
-): Promise<number> {
-  if (given.dryRun) return dryRun([{ found, plan, notes }], given);
+export async function runPrepared(prepared: PreparedRun, given: OneRunArguments): Promise<number> {
+  if (given.dryRun) return dryRun([prepared], given);
+  const { found, plan, notes } = prepared;
   if (needOwnNetwork(plan.faults) && !isInOwnNetwork()) {
     checkRereadable(plan);
     return runInOwnNetwork(openBrowser);

@@ -3,6 +3,7 @@ import { parseEndpoint, resolveBenchPlan } from './bench-plan.js';
 import { readFlags } from './config-layer.js';
 import { describeLoad } from './describe-load.js';
 import type { Driver } from './driver.js';
+import { runOf } from './flat-plan.js';
 import type { BenchConfigInput } from './schema.js';
 
 const driver: Driver = { name: 'x', bundledCluster: true, open: () => ({ run: () => ({ kind: 'ok' }) }) };
@@ -45,7 +46,9 @@ describe('a number of connections', () => {
 
 test('the description of a load says how many workers start, if it ends within its ramp-up', () => {
   const described = (rampUp: string): string =>
-    describeLoad(resolveBenchPlan(driver, { concurrentWorkers: 10, warmUp: '1s', duration: '2s', rampUp }));
+    describeLoad(
+      runOf(resolveBenchPlan(driver, { concurrentWorkers: 10, warmUp: '1s', duration: '2s', rampUp })),
+    );
   expect(described('10s')).toMatch(/^3 of 10 workers \(the run ends within its ramp-up\), /);
   expect(described('3s')).toMatch(/^10 workers, /);
 });

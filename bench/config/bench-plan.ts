@@ -12,6 +12,7 @@ import { randomAlgorithms } from '../statistics/random/index.js';
 import { readFlags, readLayer } from './config-layer.js';
 import type { Driver } from './driver.js';
 import { type DefaultedSetting, defaultFlags, givenSettings, runFlags } from './flags.js';
+import { type FlatPlan, flatPlan, runOf } from './flat-plan.js';
 import { faultContext, type PlannedCluster, readCluster, readLaunch } from './plan-cluster.js';
 import { connectionsProblems, planConnections } from './plan-connections.js';
 import { cleanUpProblems, readCommands } from './plan-data.js';
@@ -39,7 +40,6 @@ import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
 import { waitMsMax } from './time-schema.js';
-import { type FlatPlan, flatPlan, runOf } from './flat-plan.js';
 
 export type { BenchPlan, GroupPlan, PlannedCluster };
 

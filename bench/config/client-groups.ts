@@ -3,10 +3,10 @@
 
 import { createHash } from 'node:crypto';
 import type { Annotation } from '../../results/schema.js';
-import { deliverOperation, isConsumer } from './delivery.js';
-import type { BenchPlan, GroupPlan, LoadSettings, PlannedLoad } from './plan-types.js';
-import { type PlannedOperation } from './plan-operations.js';
 import { isConstant } from '../workload/schedule/index.js';
+import { deliverOperation, isConsumer } from './delivery.js';
+import type { PlannedOperation } from './plan-operations.js';
+import type { BenchPlan, GroupPlan, LoadSettings, PlannedLoad } from './plan-types.js';
 
 export type LoadRole = 'requests' | 'produce' | 'consume' | 'idle';
 
@@ -40,7 +40,13 @@ const connectOperation = 'connect';
 export const unsentOperations = [{ name: 'get', weight: 1 }];
 
 /** Returns the operations that a group's threads report after those of its mix. Only their failures count in totals. */
-export function asideOf({ reconnectAfter, settings }: { reconnectAfter?: number | undefined; settings?: LoadSettings }): string[] {
+export function asideOf({
+  reconnectAfter,
+  settings,
+}: {
+  reconnectAfter?: number | undefined;
+  settings?: LoadSettings;
+}): string[] {
   if (isConsumer(settings?.delivery)) return [deliverOperation];
   return reconnectAfter === undefined ? [] : [connectOperation];
 }

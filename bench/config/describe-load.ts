@@ -3,8 +3,8 @@ import { counted } from '../../results/format.js';
 import { formatDurationMs, formatEndpoint } from '../../results/text/formats.js';
 import type { OperationOrder } from '../workload/generators/index.js';
 import { isConstant, type LoadMode } from '../workload/schedule/index.js';
-import type { BenchPlan, LoadSettings, RunSettings } from './plan-types.js';
 import { groupPlans, hasGroups, roleOf } from './client-groups.js';
+import type { BenchPlan, LoadSettings, RunSettings } from './plan-types.js';
 
 /** Returns text such as `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */
 export function describeLoad(run: BenchPlan): string {
@@ -23,21 +23,23 @@ export function describeLoad(run: BenchPlan): string {
 
 /** Returns text such as `report (1 worker, 1/s, constant arrivals, from 20s, for 20s)` for each group. */
 export function describeGroups({ loads }: BenchPlan): string[] {
-  return loads.filter(({ name }) => name !== '').map(({ name, settings: load, startMs, durationMs, reconnectAfter }) => {
-    const parts = [
-      counted(load.concurrentWorkers, 'worker'),
-      ...(load.delivery
-        ? [load.delivery.from === name ? `produces ${load.delivery.via}` : `consumes ${load.delivery.from}`]
-        : []),
-      ...(load.operations.length > 0 ? [describeMode(load.mode)] : load.delivery ? [] : ['sends nothing']),
-      ...(roleOf(load) === 'requests' ? [describeMix(load)] : []),
-      ...(startMs === undefined ? [] : [`from ${formatDurationMs(startMs)}`]),
-      ...(durationMs === undefined ? [] : [`for ${formatDurationMs(durationMs)}`]),
-      ...(reconnectAfter === undefined ? [] : [`reconnects after ${counted(reconnectAfter, 'operation')}`]),
-      ...(load.endpoints === undefined ? [] : [`at ${load.endpoints.map(formatEndpoint).join(' and ')}`]),
-    ];
-    return `${name} (${parts.join(', ')})`;
-  });
+  return loads
+    .filter(({ name }) => name !== '')
+    .map(({ name, settings: load, startMs, durationMs, reconnectAfter }) => {
+      const parts = [
+        counted(load.concurrentWorkers, 'worker'),
+        ...(load.delivery
+          ? [load.delivery.from === name ? `produces ${load.delivery.via}` : `consumes ${load.delivery.from}`]
+          : []),
+        ...(load.operations.length > 0 ? [describeMode(load.mode)] : load.delivery ? [] : ['sends nothing']),
+        ...(roleOf(load) === 'requests' ? [describeMix(load)] : []),
+        ...(startMs === undefined ? [] : [`from ${formatDurationMs(startMs)}`]),
+        ...(durationMs === undefined ? [] : [`for ${formatDurationMs(durationMs)}`]),
+        ...(reconnectAfter === undefined ? [] : [`reconnects after ${counted(reconnectAfter, 'operation')}`]),
+        ...(load.endpoints === undefined ? [] : [`at ${load.endpoints.map(formatEndpoint).join(' and ')}`]),
+      ];
+      return `${name} (${parts.join(', ')})`;
+    });
 }
 
 /** Returns text such as `10 workers`. If the run ends during ramp-up, it says how many workers start. */

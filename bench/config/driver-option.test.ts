@@ -4,15 +4,26 @@ import { resolveBenchPlan } from './bench-plan.js';
 import { readFlags } from './config-layer.js';
 
 const optionsOf = (...driverOption: string[]) =>
-  resolveBenchPlan({ name: 'x' }, { driverOptions: { kept: 1, max: 1 } }, readFlags({ driverOption }).config).driverOptions;
+  resolveBenchPlan({ name: 'x' }, { driverOptions: { kept: 1, max: 1 } }, readFlags({ driverOption }).config)
+    .driverOptions;
 
 test('--driver-option adds to the options of the configuration', () => {
-  expect(optionsOf('max=500', 'on=true', 'pin="12"', 'version=1.10', 'path={key}=a', 'pool={"size": 2}')).toEqual({
-    kept: 1, max: 500, on: true, pin: '12', version: '1.10', path: '{key}=a', pool: { size: 2 },
+  expect(
+    optionsOf('max=500', 'on=true', 'pin="12"', 'version=1.10', 'path={key}=a', 'pool={"size": 2}'),
+  ).toEqual({
+    kept: 1,
+    max: 500,
+    on: true,
+    pin: '12',
+    version: '1.10',
+    path: '{key}=a',
+    pool: { size: 2 },
   });
   expect(readFlags({ driverOption: ['max'] }).problems[0]!.message).toContain('NAME=VALUE');
 });
 
 test('a value that is not quoted or bracketed reads as it was written', () => {
-  fc.assert(fc.property(fc.stringMatching(/^[-+.e0-9 =x]*$/), (value) => String(optionsOf(`a=${value}`).a) === value));
+  fc.assert(
+    fc.property(fc.stringMatching(/^[-+.e0-9 =x]*$/), (value) => String(optionsOf(`a=${value}`).a) === value),
+  );
 });

@@ -2,7 +2,14 @@
 // `bench check --json` and the hashes for `--resume` have always had that shape. Nothing is ever run from it.
 import { isConstant, type LoadMode, startRate } from '../workload/schedule/index.js';
 import { groupsOf, operationsOf, wholeLoad } from './client-groups.js';
-import { type BenchPlan, type GroupPlan, type LoadSettings, loadFields, type PlannedLoad, type RunSettings } from './plan-types.js';
+import {
+  type BenchPlan,
+  type GroupPlan,
+  type LoadSettings,
+  loadFields,
+  type PlannedLoad,
+  type RunSettings,
+} from './plan-types.js';
 
 export interface FlatPlan extends GroupPlan {
   /** Omitted without client groups. With them, the workers and operations are those of all groups together. */
@@ -10,7 +17,8 @@ export interface FlatPlan extends GroupPlan {
 }
 
 /** A search hashes the JSON of its plan, in which these fields come first. */
-const hashedOrder = `driver concurrentWorkers threads agents mode durationMs warmUpMs warmsUntilSteady coolDownMs
+const hashedOrder =
+  `driver concurrentWorkers threads agents mode durationMs warmUpMs warmsUntilSteady coolDownMs
   operationsMax retries serverMetrics sinks operations order testDir keyGenerator keyPrefix ttlMs valueGenerator
   valueGeneratorSourceSize sequentialIntStateDir randomAlgorithm randomSeed outcomes shutdownOnError busyPoll
   reportIntervalMs timeoutMs connections connectionsPerServer endpoints raw record thresholds cluster store faults preload
@@ -18,7 +26,10 @@ const hashedOrder = `driver concurrentWorkers threads agents mode durationMs war
 
 export function flatPlan(plan: BenchPlan): FlatPlan {
   const { loads, groupDefaults, ...run } = plan;
-  const flat = { ...run, ...(groupDefaults === undefined ? loads[0].settings : allGroups(plan, groupDefaults)) };
+  const flat = {
+    ...run,
+    ...(groupDefaults === undefined ? loads[0].settings : allGroups(plan, groupDefaults)),
+  };
   return { ...picked(flat, hashedOrder), ...flat };
 }
 
@@ -35,7 +46,9 @@ export function runOf(plan: GroupPlan): BenchPlan {
 }
 
 function picked(plan: object, fields: readonly string[]): object {
-  return Object.fromEntries(fields.flatMap((field) => (field in plan ? [[field, Reflect.get(plan, field)]] : [])));
+  return Object.fromEntries(
+    fields.flatMap((field) => (field in plan ? [[field, Reflect.get(plan, field)]] : [])),
+  );
 }
 
 function allGroups(plan: BenchPlan, defaults: LoadSettings): LoadSettings & Pick<FlatPlan, 'groups'> {
@@ -70,4 +83,3 @@ function summedMode(loads: readonly LoadSettings[]): LoadMode {
     schedule: { ...schedules[0]!, per: 'run', profile: { lead: [], spans, repeats: true } },
   };
 }
-

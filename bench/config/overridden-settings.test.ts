@@ -23,8 +23,11 @@ test.each<[BenchFlags, Groups, string[]]>([
   expect(notes.filter((note) => note.includes('no effect'))).toHaveLength(expected.length);
 });
 
-test.each<BenchFlags>([{ endpoint: ['redis://127.0.0.1:2'] }, { keyPrefix: 'safe:' }])('a flag that says where to write is refused if no group follows it: %j', async (flags) => {
-  const a = { endpoint, keyPrefix: 'a:' };
-  await expect(prepareRun({ endpoint, groups: { a } }, flags)).rejects.toThrow('every group has its own');
-  await prepareRun({ endpoint, groups: { a, b: {} } }, flags);
-});
+test.each<BenchFlags>([{ endpoint: ['redis://127.0.0.1:2'] }, { keyPrefix: 'safe:' }])(
+  'a flag that says where to write is refused if no group follows it: %j',
+  async (flags) => {
+    const a = { endpoint, keyPrefix: 'a:' };
+    await expect(prepareRun({ endpoint, groups: { a } }, flags)).rejects.toThrow('every group has its own');
+    await prepareRun({ endpoint, groups: { a, b: {} } }, flags);
+  },
+);

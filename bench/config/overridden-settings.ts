@@ -13,7 +13,15 @@ export type Setting = keyof BenchConfig;
 type Layer = BenchConfigInput | undefined;
 
 /** A group that sends nothing uses only these settings of a load. */
-const ofConnections: readonly Setting[] = ['concurrentWorkers', 'threads', 'timeout', 'endpoints', 'login', 'tls', 'driverOptions'];
+const ofConnections: readonly Setting[] = [
+  'concurrentWorkers',
+  'threads',
+  'timeout',
+  'endpoints',
+  'login',
+  'tls',
+  'driverOptions',
+];
 
 /** Returns the settings that the layers have, under their configuration keys. */
 export function settingsIn(layers: readonly unknown[]): Set<Setting> {
@@ -32,20 +40,29 @@ export function overriddenSettings(plan: BenchPlan, layers: readonly Layer[]): S
     return { role: roleOf(load), replaced };
   });
   const isOverridden = (setting: Setting): boolean =>
-    groups.every(({ role, replaced }) => replaced.has(setting) || ((role === 'idle' || role === 'consume') && !ofConnections.includes(setting)));
+    groups.every(
+      ({ role, replaced }) =>
+        replaced.has(setting) ||
+        ((role === 'idle' || role === 'consume') && !ofConnections.includes(setting)),
+    );
   return new Set([...settingsIn(layers)].filter(isOverridden));
 }
 
 export function overriddenNote(setting: Setting): string {
-  const name = setting === 'mode' ? 'rate' : (settingFlags.find((flag) => settingOf(flag) === setting) ?? setting);
+  const name =
+    setting === 'mode' ? 'rate' : (settingFlags.find((flag) => settingOf(flag) === setting) ?? setting);
   return `The run's setting "${name}" has no effect on the load, because no group inherits it; set it in a group.`;
 }
 
 /** A flag that says where to write must not lose against the file. */
 export function misdirectedProblems(plan: BenchPlan, flags: BenchFlags): ConfigurationProblem[] {
   const loads = groupPlans(plan);
-  const isElsewhere = hasGroups(plan) && plan.setup === undefined && loads.every(({ endpoints }) => !isDeepStrictEqual(endpoints, plan.endpoints));
-  const isPrefixUnused = hasGroups(plan) && loads.every(({ keyPrefix }) => !keyPrefix?.startsWith(flags.keyPrefix ?? ''));
+  const isElsewhere =
+    hasGroups(plan) &&
+    plan.setup === undefined &&
+    loads.every(({ endpoints }) => !isDeepStrictEqual(endpoints, plan.endpoints));
+  const isPrefixUnused =
+    hasGroups(plan) && loads.every(({ keyPrefix }) => !keyPrefix?.startsWith(flags.keyPrefix ?? ''));
   const rules: [path: string, applies: unknown, key: string][] = [
     ['--endpoint', flags.endpoint?.length && isElsewhere, 'endpoint'],
     ['--store', flags.store?.length && isElsewhere, 'endpoint'],
@@ -53,5 +70,8 @@ export function misdirectedProblems(plan: BenchPlan, flags: BenchFlags): Configu
   ];
   return rules
     .filter(([, applies]) => applies)
-    .map(([path, , key]) => ({ path, message: `would have no effect, because every group has its own ${key}; remove theirs, or this flag` }));
+    .map(([path, , key]) => ({
+      path,
+      message: `would have no effect, because every group has its own ${key}; remove theirs, or this flag`,
+    }));
 }

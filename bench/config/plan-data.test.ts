@@ -65,9 +65,9 @@ describe('the records to load', () => {
     [read('HGETALL user:{key}'), 'cannot tell what to write for "HGETALL user:{key}"'],
     [read('GET user:{int:1:5}'), 'cannot tell what to write'],
     [read('INCR n:{key}'), 'cannot tell what to write'],
-[read('LPUSH {key} a'), 'cannot tell what to write'],
-[read('SET last {key}'), 'cannot tell what to write'],
-[read('GET {int:1:5}'), 'cannot tell what to write'],
+    [read('LPUSH {key} a'), 'cannot tell what to write'],
+    [read('SET last {key}'), 'cannot tell what to write'],
+    [read('GET {int:1:5}'), 'cannot tell what to write'],
     [read('PING'), 'the load reads no keys'],
     [read('MGET a:{key} b:{key}'), "such as 'SET a:{key} {value} ; SET b:{key} {value}'"],
   ])('are not guessed: %j', (operations, message) => {
@@ -89,7 +89,11 @@ describe('the records to load', () => {
 
   test.each<[Partial<Driver>, string, string]>([
     [{ name: 'http' }, 'GET /{key}?fresh', 'GET /users/{key}'],
-    [{ takesCommands: 'sql' }, 'SELECT v FROM rkv_bench WHERE k = {key}', 'SELECT v FROM users WHERE k = {key}'],
+    [
+      { takesCommands: 'sql' },
+      'SELECT v FROM rkv_bench WHERE k = {key}',
+      'SELECT v FROM users WHERE k = {key}',
+    ],
   ])('must be where the driver puts them: %j', (driver, there, elsewhere) => {
     expect(planOf({ operations: read(there), preload: true }, driver).preload).toBeDefined();
     expect(() => planOf({ operations: read(elsewhere), preload: true }, driver)).toThrow('cannot tell');

@@ -11,17 +11,32 @@ import { type PlannedVerification, planVerification, verificationProblems } from
 import type { BenchConfig } from './schema.js';
 
 /** Appends errors to `problems`. */
-export function planGroupVerification(given: BenchConfig['verify'], run: BenchPlan, driver: Driver, problems: ConfigurationProblem[]): PlannedVerification | undefined {
+export function planGroupVerification(
+  given: BenchConfig['verify'],
+  run: BenchPlan,
+  driver: Driver,
+  problems: ConfigurationProblem[],
+): PlannedVerification | undefined {
   if (!given) return undefined;
   // Workers are numbered across all groups, so the limit applies to their sum.
   const { concurrentWorkers } = wholeLoad(groupPlans(run));
   const groups = groupsOf(run)
     .filter(({ plan }) => roleOf(plan) === 'requests')
-    .map(({ name, plan }) => ({ ...plan, name, concurrentWorkers, verify: planVerification(given, plan, driver)! }));
-  const writers = groups.filter((group) => group.preload !== undefined || asksFor(group, ['put', 'cas', 'incr', 'delete']));
+    .map(({ name, plan }) => ({
+      ...plan,
+      name,
+      concurrentWorkers,
+      verify: planVerification(given, plan, driver)!,
+    }));
+  const writers = groups.filter(
+    (group) => group.preload !== undefined || asksFor(group, ['put', 'cas', 'incr', 'delete']),
+  );
   const main = groups.find((group) => asksFor(group, ['put', 'cas'])) ?? writers[0] ?? groups[0];
   if (main === undefined) {
-    problems.push({ path: 'verify', message: 'no group reads or writes keys, and deliveries are always checked; remove it' });
+    problems.push({
+      path: 'verify',
+      message: 'no group reads or writes keys, and deliveries are always checked; remove it',
+    });
     return undefined;
   }
   for (const group of groups)
@@ -33,7 +48,9 @@ export function planGroupVerification(given: BenchConfig['verify'], run: BenchPl
   }
   return {
     ...main.verify,
-    keysAreBytes: groups.some((group) => group.verify.keysAreBytes || !isDeepStrictEqual(namingOf(group), namingOf(main))),
+    keysAreBytes: groups.some(
+      (group) => group.verify.keysAreBytes || !isDeepStrictEqual(namingOf(group), namingOf(main)),
+    ),
     hasDeletes: groups.some(({ verify }) => verify.hasDeletes),
     group: main.name,
     bodySeed: run.randomSeed,
@@ -50,12 +67,15 @@ export function verifyingLoad(run: BenchPlan): GroupPlan {
 /** Like `verifyingLoad`, with a key prefix that the keys of all groups have. */
 export function readingLoad(run: BenchPlan): GroupPlan {
   const load = verifyingLoad(run);
-  if (groupPlans(run).some(({ keyPrefix, verify }) => verify && keyPrefix !== load.keyPrefix)) delete load.keyPrefix;
+  if (groupPlans(run).some(({ keyPrefix, verify }) => verify && keyPrefix !== load.keyPrefix))
+    delete load.keyPrefix;
   return load;
 }
 
 function asksFor({ operations }: GroupPlan, names: readonly string[]): boolean {
-  return operations.some((operation) => [operation.atomic ?? '', ...askedOf(operation)].some((name) => names.includes(name)));
+  return operations.some((operation) =>
+    [operation.atomic ?? '', ...askedOf(operation)].some((name) => names.includes(name)),
+  );
 }
 
 function storeOf({ endpoints, driverOptions }: GroupPlan): unknown {

@@ -63,7 +63,10 @@ test.each<[BenchConfigInput, RegExp]>([
   [{ groups: { reads: { rate: 0 }, report: { rate: 0 } } }, /no group sends/],
   [{ groups: { reads: { reconnectAfter: 1, connections: 'shared' } } }, /must be per-worker/],
   [{ verify: true }, /group report: cannot check the operation "keys"/],
-[{ verify: true, groups: { a: {}, b: { endpoint: 'redis://127.0.0.1:1' } } }, /may write to different stores/],
+  [
+    { verify: true, groups: { a: {}, b: { endpoint: 'redis://127.0.0.1:1' } } },
+    /may write to different stores/,
+  ],
 ])('rejects %j', (layer, message) => {
   expect(() => planOf(layer)).toThrow(message);
 });

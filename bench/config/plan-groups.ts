@@ -7,6 +7,7 @@ import { needProxy } from '../faults/planned-fault.js';
 import { asideOf, groupsOf, operationsOf } from './client-groups.js';
 import { readLayer } from './config-layer.js';
 import type { Driver } from './driver.js';
+import { splitPlan } from './flat-plan.js';
 import {
   asOrdinaryGroup,
   deliveryProblems,
@@ -14,14 +15,13 @@ import {
   notInherited,
   withDeliveries,
 } from './plan-delivery.js';
+import { planGroupVerification } from './plan-group-verification.js';
 import { readThresholds } from './plan-thresholds.js';
 import type { BenchPlan, GroupPlan, PlannedLoad } from './plan-types.js';
+import { withWriteOnceRate } from './plan-verification.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
 import { driverOfUrl } from './store-url.js';
 import { workloadConfig } from './workloads.js';
-import { splitPlan } from './flat-plan.js';
-import { withWriteOnceRate } from './plan-verification.js';
-import { planGroupVerification } from './plan-group-verification.js';
 
 type Layer = BenchConfigInput | undefined;
 type ParsedGroup = NonNullable<BenchConfig['groups']>[string];
@@ -71,9 +71,16 @@ export function planGroups(driver: Driver, given: readonly Layer[], resolve: Pla
   const defaults = splitPlan(run);
   const plan: BenchPlan = { ...defaults.run, loads: [first, ...others], groupDefaults: defaults.settings };
   problems.push(...togetherProblems(plan, top));
-  const verify = configs.reduce<BenchConfig['verify']>((below, config) => withWriteOnceRate(config.verify, below) ?? below, undefined);
+  const verify = configs.reduce<BenchConfig['verify']>(
+    (below, config) => withWriteOnceRate(config.verify, below) ?? below,
+    undefined,
+  );
   plan.verify = planGroupVerification(verify, plan, driver, problems);
-  plan.thresholds = readThresholds(top.thresholds ?? [], { operations: operationsOf(plan), groups: plan.loads }, problems);
+  plan.thresholds = readThresholds(
+    top.thresholds ?? [],
+    { operations: operationsOf(plan), groups: plan.loads },
+    problems,
+  );
   if (problems.length > 0) throw new ConfigurationError(problems);
   return plan;
 }
@@ -261,10 +268,7 @@ function groupProblems(group: GivenGroup, { driver, run }: Planning): Configurat
   return rules.filter(([, applies]) => applies).map(([path, , message]) => ({ path, message }));
 }
 
-function togetherProblems(
-  run: BenchPlan,
-  { preload }: Partial<BenchConfig>,
-): ConfigurationProblem[] {
+function togetherProblems(run: BenchPlan, { preload }: Partial<BenchConfig>): ConfigurationProblem[] {
   const groups = groupsOf(run);
   const sending = groups.filter(({ role }) => !role.isIdle);
   const rules: [path: string, applies: unknown, message: string][] = [

@@ -4,6 +4,7 @@ import { redisDriver } from '../../drivers/redis/redis.js';
 import { isGetOrPut } from '../workload/custom-commands/get-or-put.js';
 import { resolveBenchPlan } from './bench-plan.js';
 import type { Driver } from './driver.js';
+import { runOf } from './flat-plan.js';
 import type { BenchConfigInput } from './schema.js';
 import { workloadHash } from './workload-hash.js';
 
@@ -30,7 +31,7 @@ test.each<[RegExp, Driver, BenchConfigInput]>([
 test('the workload hash depends on the TTL', () => {
   const configs = [{}, { ttl: '1m' }, { ttl: '60s' }, { ttl: '2m' }];
   const [none, minute, sixty, two] = configs.map((one) =>
-    workloadHash(resolveBenchPlan(redisDriver, one), {}),
+    workloadHash(runOf(resolveBenchPlan(redisDriver, one)), {}),
   );
   expect(sixty).toBe(minute);
   expect(new Set([none, minute, two]).size).toBe(3);

@@ -4,8 +4,16 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { redactText } from '../../platform/redact.js';
 import { oneLine } from '../../results/format.js';
-import { type CommandPart, commandText, firstFieldSlot, keySlot, type StoreCommand } from '../workload/custom-commands/command-template.js';
+import {
+  type CommandPart,
+  commandText,
+  firstFieldSlot,
+  keySlot,
+  type StoreCommand,
+} from '../workload/custom-commands/command-template.js';
+import { plainKeyWords } from '../workload/custom-commands/plain-key-words.js';
 import { readWords } from '../workload/custom-commands/read-words.js';
+import { isSqlDialect } from '../workload/custom-commands/sql-text.js';
 import { onlyReads } from '../workload/custom-commands/written-words.js';
 import { describeSpec, type GeneratorSpec, type OperationOrder } from '../workload/generators/index.js';
 import type { Driver } from './driver.js';
@@ -21,8 +29,6 @@ import {
   readGenerator,
 } from './plan-operations.js';
 import type { BenchConfig } from './schema.js';
-import { plainKeyWords } from '../workload/custom-commands/plain-key-words.js';
-import { isSqlDialect } from '../workload/custom-commands/sql-text.js';
 
 interface Load extends Pick<PlannedPreload, 'keyGenerator' | 'valueGenerator'> {
   operations: readonly PlannedOperation[];
@@ -222,7 +228,8 @@ function commandUses(command: PlannedCommand, keyGenerator: GeneratorSpec, drive
           : { kind: 'reads', keyGenerator, format };
       });
     if (!words.some(hasPlaceholder)) return [];
-    if (onlyReads({ ...command, commands: [words] })) return [{ kind: 'reads other', keyGenerator, command, words }];
+    if (onlyReads({ ...command, commands: [words] }))
+      return [{ kind: 'reads other', keyGenerator, command, words }];
     return [{ kind: 'unknown', keyGenerator, command, words }];
   });
 }

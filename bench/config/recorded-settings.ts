@@ -10,6 +10,7 @@ import type { BenchPlan, GroupPlan } from './bench-plan.js';
 import { groupPlans, groupsOf, hasGroups } from './client-groups.js';
 import { describeMode } from './describe-load.js';
 import { type BenchFlags, type FlagName, modeFlags } from './flags.js';
+import { flatPlan } from './flat-plan.js';
 import { redactedCommands, redactFault, withWrittenCommand } from './redact-plan.js';
 import {
   clusterInput,
@@ -20,7 +21,6 @@ import {
   thinkTimeInput,
 } from './replayed-input.js';
 import type { BenchConfigInput } from './schema.js';
-import { flatPlan } from './flat-plan.js';
 
 type Config = Results['config'];
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
 import { resolveBenchPlan } from './bench-plan.js';
+import { runOf } from './flat-plan.js';
 import { configOf } from './recorded-settings.js';
 import { redactOutcome } from './redact-plan.js';
 
@@ -22,7 +23,7 @@ test('results keep no secret of options, headers, paths and commands, and all el
       },
     ],
   });
-  const config = configOf(plan);
+  const config = configOf(runOf(plan));
   expect(JSON.stringify(config)).not.toContain(secret);
   expect(config.driverOptions).toMatchObject({
     path: '/kv/{key}?token=(not kept)&r=2',

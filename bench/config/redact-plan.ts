@@ -12,8 +12,8 @@ import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
 import { commandText } from '../workload/custom-commands/command-template.js';
 import type { BenchPlan } from './bench-plan.js';
-import type { PlannedCommand } from './plan-operations.js';
 import { flatPlan } from './flat-plan.js';
+import type { PlannedCommand } from './plan-operations.js';
 
 /** The plan as `bench check --json` prints it. */
 export function redactPlan(run: BenchPlan): object {

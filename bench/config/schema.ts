@@ -5,14 +5,7 @@ import { faultKinds, faultsMax, parseFaultText, randomKinds } from '../faults/in
 import { expectations } from '../verify/index.js';
 import { outcomeKinds } from '../workload/custom-commands/outcomes.js';
 import { arrivalModels, limitPolicies } from '../workload/schedule/index.js';
-import {
-  durationMs,
-  durationOrZeroMs,
-  longDurationMs,
-  mode,
-  modeByFlag,
-  phaseMs,
-} from './time-schema.js';
+import { durationMs, durationOrZeroMs, longDurationMs, mode, modeByFlag, phaseMs } from './time-schema.js';
 
 /**
  * A generator as a list (`['uniform_int', 100000]`), an object (`{ type: 'uniform_int', max: 100000 }`) or a
@@ -360,7 +353,12 @@ const settings = {
   /** Options that are passed to the driver unchanged. */
   driverOptions: z.record(z.string(), z.unknown()).optional(),
   /** Sets single options of the driver, and keeps its others. */
-  driverOption: z.union([z.record(name, z.unknown()), z.array(z.tuple([name, z.unknown()])).transform((pairs) => Object.fromEntries(pairs))]).optional(),
+  driverOption: z
+    .union([
+      z.record(name, z.unknown()),
+      z.array(z.tuple([name, z.unknown()])).transform((pairs) => Object.fromEntries(pairs)),
+    ])
+    .optional(),
 };
 
 /** Aliases named after flags. Where a list is expected, a single element is accepted too. */

@@ -1,11 +1,11 @@
 // Result folders of earlier releases hold these hashes. If one changes, runs stop being comparable and `--resume`
 // rejects a search or sweep that it should continue. Omit a new field from the plan and from results.json unless it is set.
 import { expect, test } from 'vitest';
+import { searchHash } from '../experiments/search/saved-search.js';
 import { planSweep } from '../experiments/sweep/plan-sweep.js';
 import { prepareRun } from '../run/prepare-run.js';
 import type { BenchConfigInput } from './schema.js';
 import { workloadHash } from './workload-hash.js';
-import { searchHash } from '../experiments/search/saved-search.js';
 
 const configs: Record<string, BenchConfigInput> = {
   defaults: {},

@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
+import { runOf } from './flat-plan.js';
 import { configOf } from './recorded-settings.js';
 import type { BenchConfigInput } from './schema.js';
 
@@ -18,7 +19,7 @@ test.each<BenchConfigInput>([
   vi.stubEnv('REDISCLI_AUTH', '').stubEnv('NATS_PASSWORD', '');
   const plan = await planOf(config);
   expect(plan.driverOptions).toEqual({ password: 'hunter2' });
-  expect(JSON.stringify(configOf(plan))).not.toContain('hunter2');
+  expect(JSON.stringify(configOf(runOf(plan)))).not.toContain('hunter2');
 });
 
 test('a URL from a flag overrides only those options of a file that it sets', async () => {
@@ -53,7 +54,7 @@ test('the lone word in an HTTP URL is sent as curl sends it, and not kept either
   vi.stubEnv('RKV_PASSWORD', '');
   const plan = await planOf({ endpoint: 'http://hunter2@host' });
   expect(plan.driverOptions).toEqual({ headers: { authorization: `Basic ${btoa('hunter2:')}` } });
-  expect(configOf(plan).driverOptions).toEqual({ headers: { authorization: '(not kept)' } });
+  expect(configOf(runOf(plan)).driverOptions).toEqual({ headers: { authorization: '(not kept)' } });
 });
 
 test.each<[BenchConfigInput, string]>([

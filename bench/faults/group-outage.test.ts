@@ -21,13 +21,44 @@ function timelineOf(fate: Fate, toMs = 20_000): SliceTimeline {
 }
 
 function effectOf(fate: Fate, changes: Partial<ObservingGroup> = {}) {
-  const fault: FaultOutcome['fault'] = { kind: 'pause', label: 'pause', atMs: 5000, nodes: [0], durationMs: 4000 };
-  const served: ObservingGroup = { name: 'a', timeline: timelineOf('ok'), operations: ['a.send'], fromMs: 0, toMs: 20_000, isConstant: true, isConsumer: false, missesMessages: false };
-  const other = { ...served, name: 'b', timeline: timelineOf(fate, changes.toMs), operations: ['b.deliver'], isConsumer: true, ...changes };
-  const [report] = faultReports([{ fault, state: 'done', message: null, fromMs: 5000, undoneFromMs: 9000, toMs: 9000 }], {
-    timeline: served.timeline, warmUpMs: 0, durationMs: 20_000, coolDownMs: 0, endMs: 20_000,
-    load: { isOpen: true, isConstant: true }, operations: ['a.send', 'b.deliver'], groups: [served, other],
-  });
+  const fault: FaultOutcome['fault'] = {
+    kind: 'pause',
+    label: 'pause',
+    atMs: 5000,
+    nodes: [0],
+    durationMs: 4000,
+  };
+  const served: ObservingGroup = {
+    name: 'a',
+    timeline: timelineOf('ok'),
+    operations: ['a.send'],
+    fromMs: 0,
+    toMs: 20_000,
+    isConstant: true,
+    isConsumer: false,
+    missesMessages: false,
+  };
+  const other = {
+    ...served,
+    name: 'b',
+    timeline: timelineOf(fate, changes.toMs),
+    operations: ['b.deliver'],
+    isConsumer: true,
+    ...changes,
+  };
+  const [report] = faultReports(
+    [{ fault, state: 'done', message: null, fromMs: 5000, undoneFromMs: 9000, toMs: 9000 }],
+    {
+      timeline: served.timeline,
+      warmUpMs: 0,
+      durationMs: 20_000,
+      coolDownMs: 0,
+      endMs: 20_000,
+      load: { isOpen: true, isConstant: true },
+      operations: ['a.send', 'b.deliver'],
+      groups: [served, other],
+    },
+  );
   return report!.effect!;
 }
 

@@ -31,9 +31,14 @@ export function withGroupOutages(whole: Outage, groups: readonly GroupOutage[]):
   const unseen = groups.map(unseenReason).find((reason) => reason !== undefined);
   const bounds = [whole, ...hit.map(({ outage }) => outage)].flatMap(({ lowerBound }) => lowerBound ?? []);
   const lowerBound = unseen ?? bounds.find((reason) => reason !== intoNextFault) ?? bounds[0];
-  const doubts = groups.map(({ group, outage }) => group.isConsumer && outage.uncertain && `group ${group.name}: ${outage.uncertain}`);
+  const doubts = groups.map(
+    ({ group, outage }) => group.isConsumer && outage.uncertain && `group ${group.name}: ${outage.uncertain}`,
+  );
   const uncertain = whole.uncertain ?? (periods.length === 0 ? unseen : undefined) ?? doubts.find(Boolean);
-  const operations = new Set([...(whole.onlyOperations ?? []), ...hit.flatMap(({ group, outage }) => outage.onlyOperations ?? group.operations)]);
+  const operations = new Set([
+    ...(whole.onlyOperations ?? []),
+    ...hit.flatMap(({ group, outage }) => outage.onlyOperations ?? group.operations),
+  ]);
   const isLimited =
     (whole.periods.length === 0 ? hit.length > 0 : whole.onlyOperations !== undefined) &&
     groups.some(({ group }) => group.operations.some((name) => !operations.has(name)));
@@ -60,11 +65,15 @@ export function unseenReason({ group, outage, endsEarly, hasUntimedLoss }: Group
 /** Only the run's own periods can be full, because other groups may have been served in the rest. */
 function withPartial(ofRun: readonly OutagePeriod[], others: readonly OutagePeriod[]): OutagePeriod[] {
   const all = [...ofRun, ...others.map((period) => ({ ...period, isFull: false }))];
-  const edges = [...new Set(all.flatMap(({ fromSeconds, toSeconds }) => [fromSeconds, toSeconds]))].sort((a, b) => a - b);
+  const edges = [...new Set(all.flatMap(({ fromSeconds, toSeconds }) => [fromSeconds, toSeconds]))].sort(
+    (a, b) => a - b,
+  );
   const periods: OutagePeriod[] = [];
   for (const [index, toSeconds] of edges.slice(1).entries()) {
     const fromSeconds = edges[index]!;
-    const covering = all.filter((period) => period.fromSeconds <= fromSeconds && period.toSeconds >= toSeconds);
+    const covering = all.filter(
+      (period) => period.fromSeconds <= fromSeconds && period.toSeconds >= toSeconds,
+    );
     if (covering.length === 0) continue;
     const isFull = covering.some((period) => period.isFull);
     const last = periods.at(-1);

@@ -8,10 +8,16 @@ import type { FaultReport, Outage, Topology } from '../../results/schema.js';
 import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsMin } from './fault-effect.js';
 import { nodeFaultOf } from './fault-report.js';
 import type { FaultOutcome } from './fault-runner.js';
+import {
+  type GroupOutage,
+  type ObservingGroup,
+  periodsOf,
+  unseenReason,
+  withGroupOutages,
+} from './group-outage.js';
 import { Outages, type Span } from './outage.js';
 import { faultOutputFile, nodeText } from './planned-fault.js';
 import type { SliceTimeline } from './slice-timeline.js';
-import { type GroupOutage, type ObservingGroup, periodsOf, unseenReason, withGroupOutages } from './group-outage.js';
 
 interface FaultedRun {
   timeline: SliceTimeline;
@@ -82,7 +88,11 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
     const comparableFromMs = Math.max(warmUpMs, disturbedUntilMs);
     const limitMs = next?.fromMs ?? endMs;
     const seen = group.flatMap(seenByGroups);
-    const unserved = seen.flatMap(periodsOf).filter(({ isFull, fromSeconds }) => isFull && fromSeconds * 1000 < Math.min(limitMs, toMs + aftermathMs));
+    const unserved = seen
+      .flatMap(periodsOf)
+      .filter(
+        ({ isFull, fromSeconds }) => isFull && fromSeconds * 1000 < Math.min(limitMs, toMs + aftermathMs),
+      );
     const lastOutageMs = Math.max(
       // The load has not recovered while one of its client groups gets nothing.
       ...unserved.map(({ toSeconds }) => toSeconds * 1000),
@@ -155,7 +165,10 @@ function unsettled(effect: FaultEffect & { outage: Outage }): FaultEffect {
 }
 
 /** Returns a function that tells what the client groups saw of a fault. Those that had ended before it saw nothing. */
-function groupOutagesOf(begun: readonly FaultOutcome[], run: FaultedRun): (fault: FaultOutcome) => GroupOutage[] {
+function groupOutagesOf(
+  begun: readonly FaultOutcome[],
+  run: FaultedRun,
+): (fault: FaultOutcome) => GroupOutage[] {
   const groups = (run.groups ?? []).map((group) => {
     const endMs = Math.min(group.toMs, run.endMs);
     const met = begun.filter(({ fromMs }) => fromMs < endMs);
@@ -163,7 +176,10 @@ function groupOutagesOf(begun: readonly FaultOutcome[], run: FaultedRun): (fault
     const isTimed = group.isConstant && [...outages.values()].some(({ periods }) => periods.length > 0);
     return { group, outages, endsEarly: endMs < run.endMs, hasUntimedLoss: group.missesMessages && !isTimed };
   });
-  return (fault) => groups.flatMap(({ outages, ...seen }) => (outages.has(fault) ? { ...seen, outage: outages.get(fault)! } : []));
+  return (fault) =>
+    groups.flatMap(({ outages, ...seen }) =>
+      outages.has(fault) ? { ...seen, outage: outages.get(fault)! } : [],
+    );
 }
 
 /** A fault's outage can begin until the next fault does, or for as long as the fault itself lasts. */

@@ -103,11 +103,7 @@ export class Outages {
       last !== undefined &&
       (last.isSparse ? this.#isBridged(last.toMs, endMs) : endMs - last.toMs < gapMsMin);
     const lowerBound =
-      last !== undefined && last.toMs > limitMs
-        ? intoNextFault
-        : isOpen
-          ? notOver
-          : undefined;
+      last !== undefined && last.toMs > limitMs ? intoNextFault : isOpen ? notOver : undefined;
     const sparse = own.some(({ isSparse }) => isSparse) ? 'few operations failed' : undefined;
     const doubt = this.#doubt({ fromMs, toMs }) ?? sparse;
     return {

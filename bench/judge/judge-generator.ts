@@ -48,6 +48,8 @@ export function generatorFlaws(input: VerdictInput): Flaw[] {
 }
 
 function healthFlaws(input: VerdictInput): Flaw[] {
+  // The store itself keeps the thread busy, and holds up the operations that are due meanwhile.
+  if (input.isInProcess) return input.busyShare > busyShareMax ? [] : lagFlaws(input);
   return [...busyFlaws(input), ...proxyFlaws(input), ...lagFlaws(input), ...loopDelayFlaws(input)];
 }
 
@@ -171,6 +173,10 @@ export function limitFlaws(input: VerdictInput): Flaw[] {
     const problem = `${shortfall}: failing operations kept all ${workers} workers busy (${errorText(errors)})`;
     const advice = 'Check the store before you add workers';
     return [flaw('store-overloaded', { problem, advice, effects: [effect(performance, 'unknown')] })];
+  }
+  if (input.isInProcess && input.busyShare > busyShareMax) {
+    const problem = `${shortfall}: the store kept its load thread busy`;
+    return [flaw('store-overloaded', { problem, advice: 'Use a lower rate', effects: [] })];
   }
   const shortOfOffer = [
     effect(['throughput'], 'too-low', { upToFactor: offeredPerSecond / Math.max(1, achievedPerSecond) }),

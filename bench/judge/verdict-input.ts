@@ -39,6 +39,8 @@ export interface VerdictInput {
   warmUpSeconds: number;
   /** The utilization of the busiest load thread, from 0 to 1. */
   busyShare: number;
+  /** Whether the store runs inside the load threads, whose work is then what is measured. */
+  isInProcess?: boolean;
   /** The utilization of the fault proxy in its busiest second, if the load went through one. */
   proxyBusyShare?: number | undefined;
   /** Servers of the bundled cluster that exited unexpectedly. */

@@ -6,9 +6,9 @@ import {
   type Dispatch,
   type DispatchCounts,
   endRate,
-  startRate,
   OpenLoopDispatch,
   PerWorkerDispatch,
+  startRate,
 } from '../workload/schedule/index.js';
 import { type LoadPlan, type ScheduleReport, threadOperationsMax } from './load-plan.js';
 import type { Workload } from './workload.js';

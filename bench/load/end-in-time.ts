@@ -40,7 +40,8 @@ export async function finishInTime(threads: LoadThreads, deadlines: Deadlines): 
   const slowdown = sharedBy === undefined ? 1 : 4 * sharedBy;
   // Consumers drain for up to one timeout after the last operation.
   const drainMs = Math.max(...plans.map(({ delivery, timeoutMs }) => (delivery ? timeoutMs : 0)));
-  const lastMs = Math.max(...plans.map(({ timeoutMs, retries }) => timeoutMs * (1 + retries.max))) + drainMs + graceMs;
+  const lastMs =
+    Math.max(...plans.map(({ timeoutMs, retries }) => timeoutMs * (1 + retries.max))) + drainMs + graceMs;
   const overdue = new AbortController();
   const late = untilAborted(overdue.signal);
   const expireIn = (ms: number): NodeJS.Timeout | undefined => {
@@ -52,7 +53,9 @@ export async function finishInTime(threads: LoadThreads, deadlines: Deadlines): 
     };
     return ms > timerMsMax ? undefined : setTimeout(expire, ms);
   };
-  const timers: (NodeJS.Timeout | undefined)[] = [expireIn(slowdown * (Math.max(...plans.map(plannedMs)) + lastMs))];
+  const timers: (NodeJS.Timeout | undefined)[] = [
+    expireIn(slowdown * (Math.max(...plans.map(plannedMs)) + lastMs)),
+  ];
   const interrupted = untilAborted(signal);
   void interrupted.promise.then(() => timers.push(expireIn(Math.min(lastMs, interruptedMsMax))));
   try {

@@ -3,10 +3,10 @@
 import { hrtime } from 'node:process';
 import { counted } from '../../results/format.js';
 import type { Dispatch } from '../workload/schedule/index.js';
+import { stagesEndMs } from './dispatch-load.js';
 import { type LoadPlan, type LoopEnd, plannedMs, type StartMessage } from './load-plan.js';
 import { OwnPauses, pauseUsMin } from './own-pauses.js';
 import type { WindowRecorder } from './window-recorder.js';
-import { stagesEndMs } from './dispatch-load.js';
 
 /**
  * An operation that was due before the end of the run, but had to wait for a worker, may start up to this

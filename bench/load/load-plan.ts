@@ -2,9 +2,11 @@
 // so that they can be sent to a thread or to another machine.
 
 import type { Routes } from '../../drivers/wire/routes.js';
+import type { Rehearsal, Results } from '../../results/schema.js';
 import type { GroupRole } from '../config/client-groups.js';
 import type { PlannedDelivery } from '../config/delivery.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
+import type { PlannedVerification } from '../config/plan-verification.js';
 import type { Acknowledged, Receipts } from '../verify/delivery/delivery-tracker.js';
 import type { ValueDefect } from '../verify/index.js';
 import type { Outcomes } from '../workload/custom-commands/outcomes.js';
@@ -13,7 +15,6 @@ import type { LoadMode } from '../workload/schedule/index.js';
 import type { RecordedChunk } from '../workload/trace/index.js';
 import type { PlannedTrace } from '../workload/trace/trace.js';
 import type { DriverReference } from './find-driver.js';
-import { type PlannedVerification } from '../config/plan-verification.js';
 
 export interface LoadPlan {
   driver: DriverReference;
@@ -24,6 +25,8 @@ export interface LoadPlan {
   threads: number;
   /** The zero-based index of this thread. */
   thread: number;
+  /** Omitted for a rehearsal, a preload and other loads that are in no result. */
+  isMeasured?: true;
   role?: GroupRole;
   /** `thread` and `workerIds` count within the client group. These place them in the run. */
   runThread?: number;
@@ -79,7 +82,9 @@ export interface LoadPlan {
   /** Whether to record operations and their times for replay. */
   record: boolean;
   /** If set, the thread sends its history of reads and writes for verification. */
-  verify: Pick<PlannedVerification, 'bodyShare' | 'keysAreBytes' | 'hasDeletes' | 'bodySeed' | 'scope'> | undefined;
+  verify:
+    | Pick<PlannedVerification, 'bodyShare' | 'keysAreBytes' | 'hasDeletes' | 'bodySeed' | 'scope'>
+    | undefined;
   /** Whether to count operations in 100 ms slices, which is needed to measure faults. */
   countsSlices?: boolean;
   /** If set, operations come from this trace instead of generators. */
@@ -159,6 +164,9 @@ export type FromLoadThread =
        * start at set times.
        */
       wakeLateMs?: number | undefined;
+      rehearsal?: Rehearsal;
+      /** Set if the store ran inside the thread. */
+      inProcess?: Results['inProcess'];
       /** Whether an open loop busy-polled instead of sleeping. */
       hasPolled?: boolean;
       /** The periods in which the process did not run. */

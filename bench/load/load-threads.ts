@@ -29,6 +29,8 @@ export interface LoadHost {
   readonly startDelayMs: number;
   /** The number of loads that take turns on the threads. A load's clock runs only during its own turns. */
   readonly sharedBy?: number;
+  /** Set if all loads reach the same instance of an in-process store, which no other host can reach. */
+  readonly keepsInstance?: true;
   openThread(plan: LoadPlan): LoadThread;
   /** Measures CPU and memory of the load threads' processes and machines. */
   watch(options: ResourceProbeOptions): LoadProbe;
@@ -89,7 +91,9 @@ export class LoadThreads {
       }),
     );
     this.#ready = Promise.all(this.#threads.map((running) => this.#untilReady(running)));
-    this.#finished = Promise.all(this.#threads.map((running, thread) => this.#untilFinished(running, thread)));
+    this.#finished = Promise.all(
+      this.#threads.map((running, thread) => this.#untilFinished(running, thread)),
+    );
     // Both promises are awaited later, and an earlier rejection must not count as unhandled.
     this.#ready.catch(() => {});
     this.#finished.catch(() => {});

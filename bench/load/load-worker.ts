@@ -42,16 +42,10 @@ export function startSpareWorker(): () => Promise<void> {
   return end;
 }
 
-export function openWorker(plan: LoadPlan, line: TimerLine | undefined): LoadThread {
+/** Returns the spare thread, or a new one. */
+export function takeWorker(): Worker {
   const worker = spare ?? startWorker();
   spare = undefined;
-  const load: Pick<ServedLoad, 'plan' | 'line'> = { plan, line };
-  try {
-    worker.postMessage(load, line === undefined ? [] : [line.port]);
-  } catch (error) {
-    void worker.terminate();
-    throw error;
-  }
   // This listener adds the source location to the error's message. It must be registered first, because the
   // other error listeners forward only the message.
   worker.once('error', (error) => {
@@ -59,6 +53,18 @@ export function openWorker(plan: LoadPlan, line: TimerLine | undefined): LoadThr
     // A plain assignment would throw if the message is read-only.
     if (place !== undefined) Reflect.set(error, 'message', `${error.message} (${place})`);
   });
+  return worker;
+}
+
+export function openWorker(plan: LoadPlan, line: TimerLine | undefined): LoadThread {
+  const worker = takeWorker();
+  const load: Pick<ServedLoad, 'plan' | 'line'> = { plan, line };
+  try {
+    worker.postMessage(load, line === undefined ? [] : [line.port]);
+  } catch (error) {
+    void worker.terminate();
+    throw error;
+  }
   const gone = new Promise((resolve) => worker.once('exit', resolve));
   return {
     postMessage: (message) => worker.postMessage(message),

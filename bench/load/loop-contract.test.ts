@@ -87,9 +87,9 @@ const loops = {
           void store
             .serve(ticket, context.operations[operationOf(ticket)]!.name, String(context.keyIntegers[ticket]))
             .then((outcome) => {
-if (outcome.kind === 'ok' && outcome.value) context.returned!(ticket, 1, outcome.value.length);
-completeAll(context, [ticket], resultOf(context, outcome));
-});
+              if (outcome.kind === 'ok' && outcome.value) context.returned!(ticket, 1, outcome.value.length);
+              completeAll(context, [ticket], resultOf(context, outcome));
+            });
       },
       (_, ticket) => store.cancel(ticket),
     ),
@@ -382,20 +382,31 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode, polls
 });
 
 describe.each(Object.entries(loops))('the %s loop', (_, run) => {
-  test.each([[[{ name: 'get', weight: 1 }]], [visit()], [getOrPut]])('counts each value that came back once: %j', async (operations) => {
-    const store = new Store((name, count) => (name === 'get' && count % 3 === 0 ? 'missing' : 'ok'));
-    const { windows } = await run({ operations, operationsMax: 30, durationMs: 60_000, timeoutMs: 60_000 }, store);
-    const hits = store.requests.filter(({ name }, at) => name === 'get' && (at + 1) % 3 !== 0);
-    const counts = windows.map(({ measured }) => measured.operations[0]!);
-    expect(counts.reduce((all, { returnedValues }) => all + returnedValues!, 0)).toBe(hits.length);
-    expect(counts.reduce((all, { returnedBytes }) => all + returnedBytes!, 0)).toBe(hits.map(({ key }) => key).join('').length);
-  });
+  test.each([[[{ name: 'get', weight: 1 }]], [visit()], [getOrPut]])(
+    'counts each value that came back once: %j',
+    async (operations) => {
+      const store = new Store((name, count) => (name === 'get' && count % 3 === 0 ? 'missing' : 'ok'));
+      const { windows } = await run(
+        { operations, operationsMax: 30, durationMs: 60_000, timeoutMs: 60_000 },
+        store,
+      );
+      const hits = store.requests.filter(({ name }, at) => name === 'get' && (at + 1) % 3 !== 0);
+      const counts = windows.map(({ measured }) => measured.operations[0]!);
+      expect(counts.reduce((all, { returnedValues }) => all + returnedValues!, 0)).toBe(hits.length);
+      expect(counts.reduce((all, { returnedBytes }) => all + returnedBytes!, 0)).toBe(
+        hits.map(({ key }) => key).join('').length,
+      );
+    },
+  );
 
   test('waits for a last stage without operations', async () => {
     const spans = [500, 0].map((rate) => ({ kind: 'hold', seconds: 0.06, rate }) as const);
     const profile = { lead: [], spans, repeats: false };
     const schedule = { profile, arrival: 'constant', per: 'run', atLimit: 'queue', lateAfterMs: 0 } as const;
-    const { windows } = await run({ mode: { kind: 'rate', schedule }, durationMs: 600_000 }, new Store(() => 'ok'));
+    const { windows } = await run(
+      { mode: { kind: 'rate', schedule }, durationMs: 600_000 },
+      new Store(() => 'ok'),
+    );
     expect(windows.at(-1)!.toMs).toBeGreaterThanOrEqual(120);
   });
 });

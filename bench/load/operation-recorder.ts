@@ -98,7 +98,9 @@ export class OperationRecorder {
     this.#expected = new Float64Array(workers);
     this.#counts = new Float64Array(workers);
     const isAudit = plan.audit !== undefined;
-    this.#numbers = Uint16Array.from(plan.workerIds, (id) => (isAudit ? auditorNumber : (plan.firstWorker ?? 0) + id - 1));
+    this.#numbers = Uint16Array.from(plan.workerIds, (id) =>
+      isAudit ? auditorNumber : (plan.firstWorker ?? 0) + id - 1,
+    );
     this.#sequences = new Float64Array(workers).fill(plan.verify?.scope?.firstSequence ?? 0);
     this.#key = new Float64Array(workers);
     this.#written = new Float64Array(workers);

@@ -1,8 +1,9 @@
 // Follows the user's `outcomes` rules from the configuration to the counts of both load loops.
 import { expect, test } from 'vitest';
-import { type BenchPlan, resolveBenchPlan } from '../config/bench-plan.js';
+import { type GroupPlan, resolveBenchPlan } from '../config/bench-plan.js';
 import { readFlags } from '../config/config-layer.js';
 import { type Driver, type Outcome, ticketMissing } from '../config/driver.js';
+import { runOf } from '../config/flat-plan.js';
 import type { BenchConfigInput } from '../config/schema.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { basePlan, errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
@@ -11,7 +12,7 @@ import { Workload } from './workload.js';
 
 const driver: Driver = { name: 'x', takesCommands: true };
 const planOf = (...layers: BenchConfigInput[]) => resolveBenchPlan(driver, ...layers);
-const rulesOf = ({ operations, outcomes }: BenchPlan) =>
+const rulesOf = ({ operations, outcomes }: GroupPlan) =>
   new Workload({ ...basePlan, operations, outcomes }).operations.map((one) => one.outcomes);
 
 test('an operation’s rules override the run’s rules without changing the workload hash', () => {
@@ -24,7 +25,7 @@ test('an operation’s rules override the run’s rules without changing the wor
     { http_409: 'missing', missing: 'failed' },
     { http_409: 'ok', missing: 'failed' },
   ]);
-  expect(workloadHash(plan, {})).toBe(workloadHash(planOf({ operations: { a: 1, b: 1 } }), {}));
+  expect(workloadHash(runOf(plan), {})).toBe(workloadHash(runOf(planOf({ operations: { a: 1, b: 1 } })), {}));
 });
 
 test('the rules of a step override those of its operation, which override those of the run', () => {

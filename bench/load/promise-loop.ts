@@ -139,7 +139,14 @@ export class PromiseLoop {
     const [workload, verifier] = [this.#workload, this.#verifier];
     this.#steps = sessions.map(
       (session, worker) =>
-        new StepRunner({ worker, session, draws: this.#draws[worker]!, workload, verifier, onValue: (value) => this.#countValue(worker, value) }),
+        new StepRunner({
+          worker,
+          session,
+          draws: this.#draws[worker]!,
+          workload,
+          verifier,
+          onValue: (value) => this.#countValue(worker, value),
+        }),
     );
     this.#sessions = sessions;
     this.#working = sessions.length;

@@ -55,7 +55,8 @@ export class StepRunner {
       if (outcome.kind === 'failed' && followsEffects(workload, operation, index))
         return { ...outcome, definite: false };
       if (outcome.kind !== 'ok' && outcome.kind !== 'missing') return outcome;
-      if (outcome.kind === 'ok' && outcome.value !== undefined && !this.#isExpired) this.#options.onValue(outcome.value);
+      if (outcome.kind === 'ok' && outcome.value !== undefined && !this.#isExpired)
+        this.#options.onValue(outcome.value);
       // A latency that the driver measured covers only this step.
       if (index === 0 || !workload.isGetOrPut(operation))
         result = outcome.kind === 'ok' ? { ...outcome, value: undefined, elapsedUs: undefined } : outcome;

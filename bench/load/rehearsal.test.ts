@@ -5,7 +5,7 @@ import { type Driver, ticketMissing, ticketOk } from '../config/driver.js';
 import { basePlan } from '../testing/run-loops.js';
 import { loadDriver } from './find-driver.js';
 import type { LoadPlan } from './load-plan.js';
-import { rehearse } from './rehearsal.js';
+import { chooseRehearsal, rehearse } from './rehearsal.js';
 import { ThreadProbe } from './resource-probe.js';
 
 const profile = { lead: [], spans: [{ kind: 'hold' as const, seconds: 60, rate: 10_000 }], repeats: false };
@@ -73,4 +73,16 @@ test.each<[string, string, Partial<LoadPlan>]>([
   ['the driver of a long closed loop', 'redis', { mode: basePlan.mode, durationMs: 600_000 }],
 ])('%s is never opened', async (_, name, changes) => {
   expect(await rehearsed(name, changes)).toEqual({ results: new Set(), storeConnections: 0 });
+});
+
+test.each<[string, Partial<LoadPlan>]>([
+  ['no-op', { mode }],
+  ['brief', { mode, durationMs: 1000 }],
+  ['own-cost', { isMeasured: true }],
+  ['none', {}],
+  ['none', { isMeasured: true, operationsMax: 10 }],
+  ['none', { isMeasured: true, endpoints: [{ host: '127.0.0.1', port: 1 }] }],
+])('a custom driver gets the rehearsal %s (%#)', (rehearsal, changes) => {
+  const plan = { ...basePlan, endpoints: [], durationMs: 5000, ...changes };
+  expect(chooseRehearsal({ plan, driver: { name: 'map' }, line: undefined }, false)).toBe(rehearsal);
 });

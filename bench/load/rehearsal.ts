@@ -2,11 +2,16 @@
 // or slow, because code is parsed and compiled on first use.
 import { nullDriver } from '../../drivers/null.js';
 import { type StandIn, startStandIn } from '../../drivers/stand-ins.js';
+import type { Rehearsal } from '../../results/schema.js';
 import type { Driver } from '../config/driver.js';
 import type { RateProfile } from '../workload/schedule/index.js';
+import { isPaced } from './dispatch-load.js';
+import { resourcesOfPlan } from './generator-resources.js';
+import { mayBeInProcess } from './in-process.js';
 import { LoadClock, monotonicUs } from './load-loop.js';
-import { type LoadPlan, plannedMs } from './load-plan.js';
+import { type LoadPlan, plannedMs, type WindowReport } from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
+import { unmeasuredPlan } from './unmeasured-plan.js';
 
 /** One no-op driver for `TicketedLoop` and one for `PromiseLoop`. */
 const noOpDrivers = {
@@ -37,47 +42,105 @@ const optimizedMsMin = 3000;
 /** A cold start costs a closed loop about 0.3 s of its throughput, which a run this long no longer shows. */
 const coldMattersMsMax = 60_000;
 
-/** `parts` are the same as for the real load. */
-export async function rehearse(parts: RehearsalParts): Promise<void> {
-  const { plan, driver, line } = parts;
+/** rkv's own cost is the median of the windows in the second half of this round, when V8 has compiled the loop. */
+const costRound: Round = { rate: 0, durationMs: 300 };
+/** A shorter run is not worth that time. */
+const costed = { msMin: 1000, operationsMin: 100_000 };
+
+/** Does what every driver must do, and nothing else. */
+const idleStore: Driver = {
+  name: 'null',
+  open: () => ({
+    run(operation, drawKey, drawValue) {
+      drawKey();
+      if (operation !== 'put') return { kind: 'ok', value: noBytes };
+      drawValue();
+      return { kind: 'ok' };
+    },
+  }),
+};
+const noBytes = Buffer.alloc(0);
+
+export interface Rehearsed {
+  rehearsal: Rehearsal;
+  ownNsPerOp?: number;
+}
+
+/** Decides what a thread runs before its load. */
+export function chooseRehearsal(
+  { plan, driver, line }: Pick<LoadParts, 'plan' | 'driver' | 'line'>,
+  hasStandIn: boolean,
+): Rehearsal {
+  const { mode, warmUpMs, durationMs, operationsMax } = plan;
+  if (plan.role?.isIdle) return 'none';
+  // A thread that sleeps leaves the compiler a core.
   const isOptimized = line === undefined && plannedMs(plan) >= optimizedMsMin;
-  const rounds = isOptimized ? [compilingRound, ...optimizingRounds] : [compilingRound];
-  const standIn = isOptimized && showsColdStart(plan) ? await standInFor(plan) : undefined;
+  const showsColdStart = mode.kind === 'rate' || (warmUpMs === 0 && durationMs <= coldMattersMsMax);
+  // With routes, the fault proxy would take the stand-in for a server of the store.
+  if (isOptimized && showsColdStart && hasStandIn && plan.routes === undefined) return 'stand-in';
+  if (mode.kind === 'rate') return isOptimized ? 'no-op' : 'brief';
+  // A closed loop has no schedule to keep, so a no-op driver serves only to measure rkv itself.
+  const isPlain = plan.isMeasured && !isPaced(plan) && !plan.verify && !plan.raw && !plan.record;
+  const isLong = plannedMs(plan) >= costed.msMin && operationsMax >= costed.operationsMin;
+  return isPlain && isLong && mayBeInProcess(plan, driver) ? 'own-cost' : 'none';
+}
+
+/** `parts` are the same as for the real load. */
+export async function rehearse(parts: RehearsalParts): Promise<Rehearsed> {
+  const { plan, driver } = parts;
+  const wantsStandIn = 'name' in plan.driver && chooseRehearsal(parts, true) === 'stand-in';
+  const standIn = wantsStandIn ? await startStandIn(driver.name) : undefined;
+  const rehearsal = chooseRehearsal(parts, standIn !== undefined);
+  if (rehearsal === 'own-cost') return { rehearsal, ...(await measureOwnCost(parts)) };
+  const rounds = rehearsal === 'brief' ? [compilingRound] : [compilingRound, ...optimizingRounds];
   if (standIn !== undefined)
     await runRounds({ ...parts, plan: aimedAt(standIn, plan) }, rounds).finally(standIn.close);
-  // A closed loop has no schedule to keep, and would gain nothing from a no-op driver.
-  else if (plan.mode.kind === 'rate')
+  else if (rehearsal !== 'none')
     await runRounds({ ...parts, driver: noOpDrivers[driver.openTicketed ? 'ticketed' : 'plain'] }, rounds);
-}
-
-function showsColdStart({ mode, warmUpMs, durationMs }: LoadPlan): boolean {
-  return mode.kind === 'rate' || (warmUpMs === 0 && durationMs <= coldMattersMsMax);
-}
-
-async function standInFor({ driver, routes }: LoadPlan): Promise<StandIn | undefined> {
-  // With routes, the fault proxy would take the stand-in for a server of the store.
-  return 'name' in driver && routes === undefined ? startStandIn(driver.name) : undefined;
+  return { rehearsal };
 }
 
 async function runRounds(parts: RehearsalParts, rounds: readonly Round[]): Promise<void> {
   // V8 specializes code for one load unless it has seen several that are still alive.
   const loads: OpenLoad[] = [];
-  for (const round of rounds) loads.push(await runRound(parts, round));
+  for (const round of rounds) loads.push(await runRound({ ...parts, plan: rehearsalOf(parts.plan, round) }));
+}
+
+/** The generators are a part of rkv's cost, so the round keeps them, unless they use the user's files or functions. */
+async function measureOwnCost(parts: RehearsalParts): Promise<Pick<Rehearsed, 'ownNsPerOp'>> {
+  const { operations, order, keyGenerator, valueGenerator } = parts.plan;
+  const areBuiltIn = resourcesOfPlan(parts.plan).every(
+    ({ files, functions }) => files.length + functions.length === 0,
+  );
+  const plan = {
+    ...rehearsalOf(parts.plan, costRound),
+    coolDownMs: 0,
+    ...(areBuiltIn && { operations, order, keyGenerator, valueGenerator }),
+  };
+  const costsNs: number[] = [];
+  await runRound({ ...parts, plan, driver: idleStore }, ({ fromMs, toMs, measured }) => {
+    const count = measured.operations.reduce((sum, { ok }) => sum + ok, 0);
+    if (count > 0 && toMs > costRound.durationMs / 2) costsNs.push(((toMs - fromMs) * 1e6) / count);
+  });
+  return costsNs.length === 0 ? {} : { ownNsPerOp: costsNs.sort((a, b) => a - b)[costsNs.length >> 1]! };
 }
 
 /** Like a real load, a round first waits for its start. */
 const startDelayUs = 3000;
 
-async function runRound(parts: RehearsalParts, round: Round): Promise<OpenLoad> {
+async function runRound(parts: RehearsalParts, onWindow?: (window: WindowReport) => void): Promise<OpenLoad> {
   const clock = new LoadClock();
   let onEnd = (): void => {};
   const ended = new Promise<void>((resolve) => {
     onEnd = resolve;
   });
   // The real plan was cloned from the main thread, which gives its objects other hidden classes than literals have.
-  const plan = structuredClone(rehearsalOf(parts.plan, round));
+  const plan = structuredClone(parts.plan);
   // In a real load, the observer of garbage collections sometimes queues an immediate behind the pacer's.
-  const post = (): void => void setImmediate(() => {});
+  const post: LoadParts['post'] = (message) => {
+    if (message.kind === 'window') onWindow?.(message);
+    setImmediate(() => {});
+  };
   const load = await openLoad({ ...parts, plan, clock, post, onEnd: () => onEnd() });
   clock.startAt({ atUs: monotonicUs() + startDelayUs, atEpochMs: 0 });
   load.begin();
@@ -110,12 +173,13 @@ function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
   // Whole numbers would make V8 store the fields of the rate curve as integers at first.
   const profile: RateProfile = { lead: [], spans: [{ kind: 'hold', seconds: 1 / 99, rate }], repeats: true };
   return {
-    ...plan,
+    ...unmeasuredPlan(plan),
+    order: plan.order,
+    outcomes: plan.outcomes,
     workerIds: Array.from({ length: workers }, (_, index) => index + 1),
     concurrentWorkers: workers,
     threads: 1,
     thread: 0,
-    role: {},
     mode:
       plan.mode.kind === 'rate'
         ? { kind: 'rate', schedule: { ...plan.mode.schedule, profile, atLimit: 'queue' } }
@@ -124,19 +188,10 @@ function rehearsalOf(plan: LoadPlan, { rate, durationMs }: Round): LoadPlan {
     keyGenerator: ['uniform_int', 100_000],
     valueGenerator: ['fixed_bin', 100],
     valueGeneratorSourceSize: 1024,
-    sequentialIntStateDir: undefined,
     durationMs,
     warmUpMs: Math.min(plan.warmUpMs, 10),
     coolDownMs: Math.min(plan.coolDownMs, 10),
-    operationsMax: Number.POSITIVE_INFINITY,
     reportIntervalMs: 10,
     timeoutMs: 1000,
-    shutdownOnError: false,
-    raw: false,
-    record: false,
-    verify: undefined,
-    countsSlices: false,
-    trace: undefined,
-    delivery: undefined,
   };
 }

@@ -7,7 +7,9 @@ import { reasonOf } from '../../platform/rkv-error.js';
 import { isConsumer } from '../config/delivery.js';
 import { openConsumerLoad } from './delivery/consumer-load.js';
 import { loadDriver } from './find-driver.js';
-import { type Heartbeat, startHeartbeat } from './heartbeat.js';
+import { startHeartbeat } from './heartbeat.js';
+import { mayBeInProcess, SocketWatch } from './in-process.js';
+import type { KeptSessions } from './kept-sessions.js';
 import { LoadClock } from './load-loop.js';
 import {
   closeMsMax,
@@ -29,8 +31,15 @@ export interface ServedLoad extends Partial<Pick<LoadParts, 'gate' | 'clock' | '
   line: TimerLine | undefined;
   /** Whether the load has the thread to itself. */
   ownsThread: boolean;
+  /** Takes over the sessions of an in-process store when the load ends. */
+  kept?: KeptSessions | undefined;
   /** Called if a session does not close in time. Exits the thread if the load owns it. */
   abandon(): void;
+}
+
+interface DriverLoad extends OpenLoad {
+  facts(): ReturnType<OpenLoad['facts']> &
+    Pick<Extract<FromLoadThread, { kind: 'finished' }>, 'rehearsal' | 'inProcess'>;
 }
 
 /**
@@ -38,11 +47,9 @@ export interface ServedLoad extends Partial<Pick<LoadParts, 'gate' | 'clock' | '
  * closed at the end.
  */
 export async function serveLoad(served: ServedLoad): Promise<void> {
-  const { plan, port, line, ownsThread, abandon, gate } = served;
+  const { plan, port, line, ownsThread, abandon, gate, kept } = served;
   const { clock = new LoadClock(), probe = new ThreadProbe() } = served;
-  let load: OpenLoad | undefined;
-  let heartbeat: Heartbeat | undefined;
-  port.once('close', () => void heartbeat?.stop());
+  let load: DriverLoad | undefined;
   let isBegun = false;
   let isStopped = false;
   let startLateMs = 0;
@@ -51,16 +58,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
     port.postMessage(message, transfer);
 
   const onEnd = (end: LoopEnd, reason?: string): void => void finish(end, reason);
-  const opening = loadDriver(plan.driver).then(async (driver) => {
-    if (isConsumer(plan.delivery))
-      return openConsumerLoad({ plan, driver, clock, line, ownsThread, probe, post, onEnd });
-    await rehearse({ plan, driver, line, ownsThread, probe });
-    // A ticketed driver never blocks the thread.
-    if (driver.openTicketed === undefined) heartbeat = await startHeartbeat(clock);
-    const stoppedDuring = heartbeat?.stoppedDuring;
-    post({ kind: 'opening' });
-    return openLoad({ plan, driver, clock, line, ownsThread, probe, stoppedDuring, post, onEnd, gate });
-  });
+  const opening = openDriver({ plan, clock, line, ownsThread, probe, post, onEnd, gate }, served);
 
   port.on('message', (message: ToLoadThread) => {
     if (message.kind === 'leave' && !isBegun) {
@@ -99,9 +97,35 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
     probe.stop();
     load!.flush();
     const timeout = setTimeout(abandon, closeMsMax);
-    post({ kind: 'finished', end, reason, startLateMs, ...load!.facts() });
-    await load!.close().catch(() => {});
+    const facts = load!.facts();
+    post({ kind: 'finished', end, reason, startLateMs, ...facts });
+    if (kept !== undefined && facts.inProcess !== undefined) kept.keep(load!);
+    else await load!.close().catch(() => {});
     clearTimeout(timeout);
     port.close();
   }
+}
+
+/** Loads the driver, rehearses, and opens the sessions. */
+async function openDriver(parts: Omit<LoadParts, 'driver'>, { port, kept }: ServedLoad): Promise<DriverLoad> {
+  const { plan, clock, line, ownsThread, probe, post } = parts;
+  const driver = await loadDriver(plan.driver);
+  if (isConsumer(plan.delivery)) return openConsumerLoad({ ...parts, driver });
+  const { rehearsal, ...cost } = await rehearse({ plan, driver, line, ownsThread, probe });
+  // A ticketed driver never blocks the thread.
+  const heartbeat = driver.openTicketed === undefined ? await startHeartbeat(clock) : undefined;
+  port.once('close', () => void heartbeat?.stop());
+  post({ kind: 'opening' });
+  const open = (): Promise<OpenLoad> =>
+    openLoad({ ...parts, driver, stoppedDuring: heartbeat?.stoppedDuring });
+  const load = await (kept?.open(open) ?? open());
+  const sockets = mayBeInProcess(plan, driver) ? new SocketWatch() : undefined;
+  return {
+    ...load,
+    begin: () => {
+      sockets?.start();
+      load.begin();
+    },
+    facts: () => ({ ...load.facts(), rehearsal, inProcess: sockets?.stop() === false ? cost : undefined }),
+  };
 }

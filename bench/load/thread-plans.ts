@@ -18,15 +18,15 @@ export function threadPlans(run: BenchPlan, driver: LoadPlan['driver']): LoadPla
   const machine = {
     loadThreads,
     startedServers,
-      localServers: localServers({ endpoints: working.flatMap(({ endpoints }) => endpoints) }),
-      hasFastLoad: !working.every(isSlowLoad),
+    localServers: localServers({ endpoints: working.flatMap(({ endpoints }) => endpoints) }),
+    hasFastLoad: !working.every(isSlowLoad),
   };
   return groups.flatMap((group) =>
     assignWorkers(group.plan.concurrentWorkers, group.plan.threads).map((workerIds, thread) => ({
       ...loadPlanOf(group.plan),
       ...ofGroup(group),
-runThread: group.firstThread + thread,
-firstWorker: group.firstWorker,
+      runThread: group.firstThread + thread,
+      firstWorker: group.firstWorker,
       machine,
       driver,
       workerIds,
@@ -55,7 +55,7 @@ function loadPlanOf(plan: GroupPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
   const isBundled = cluster !== undefined;
   // The live page can inject a fault into a store that rkv started at any time.
   const countsSlices = isBundled || plan.store?.launch !== undefined || faults.length > 0;
-  return { ...shared, isBundled, countsSlices };
+  return { ...shared, isBundled, countsSlices, isMeasured: true };
 }
 
 function ofGroup({ plan, role }: ClientGroup): Pick<LoadPlan, 'role' | 'mode' | 'operations' | 'keyPrefix'> {

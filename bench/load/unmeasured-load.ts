@@ -2,10 +2,10 @@
 // commands.
 import { oneLine } from '../../results/format.js';
 import type { GroupPlan } from '../config/bench-plan.js';
+import { runOf } from '../config/flat-plan.js';
 import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
 import type { AuditPlan, LoadPlan, OperationsReport } from './load-plan.js';
 import { type LoadHost, LoadThreads } from './load-threads.js';
-import { runOf } from '../config/flat-plan.js';
 import { threadPlans } from './thread-plans.js';
 import { unmeasuredPlan } from './unmeasured-plan.js';
 

@@ -309,7 +309,8 @@ export class PhaseCounters {
     };
     const { ok, missing, mismatched, failed, units, retried, dropped } = this;
     for (const counts of [ok, missing, mismatched, failed, units, retried, dropped]) counts.fill(0);
-    for (const counts of [this.lookups, this.lookupMisses, this.returnedValues, this.returnedBytes]) counts.fill(0);
+    for (const counts of [this.lookups, this.lookupMisses, this.returnedValues, this.returnedBytes])
+      counts.fill(0);
     for (const histogram of [...this.response, ...this.service]) histogram.reset();
     for (const histogram of this.#failureTimes) histogram?.reset();
     this.lag?.reset();

@@ -20,7 +20,15 @@ export function reportsOfFaults(run: FaultedRun): FaultReport[] {
   const { timeline, endMs, whole } = collector;
   // A trace is measured against its mean rate.
   const load = { isOpen: whole.isOpen, isConstant: whole.isConstant || plan.trace !== undefined };
-  return faultReports(faultOutcomes.map(redactOutcome), { ...plan, timeline, endMs, topology, load, operations: operationNames(plan), groups: observingGroups(run) });
+  return faultReports(faultOutcomes.map(redactOutcome), {
+    ...plan,
+    timeline,
+    endMs,
+    topology,
+    load,
+    operations: operationNames(plan),
+    groups: observingGroups(run),
+  });
 }
 
 function observingGroups({ collector: { groups }, deliveries = [] }: FaultedRun): ObservingGroup[] {

@@ -1,8 +1,19 @@
 // A group's threads number only their own operations. This translates their reports to the group's list and to the run's.
 import type { BenchPlan } from '../config/bench-plan.js';
-import { asideNames, type ClientGroup, groupPlans, operationNames, wholeLoad } from '../config/client-groups.js';
+import {
+  asideNames,
+  type ClientGroup,
+  groupPlans,
+  operationNames,
+  wholeLoad,
+} from '../config/client-groups.js';
 import { withShiftedOperations } from '../faults/slice-timeline.js';
-import { type OperationWindow, type PhaseReport, sampleNumbers, type WindowReport } from '../load/load-plan.js';
+import {
+  type OperationWindow,
+  type PhaseReport,
+  sampleNumbers,
+  type WindowReport,
+} from '../load/load-plan.js';
 import { LatencyHistogram } from '../statistics/latency-histogram.js';
 import { RunTotals } from './run-totals.js';
 
@@ -37,7 +48,8 @@ export class GroupReports {
 
   /** Gives a thread's raw samples the run's numbers, in place. */
   renumber(samples: Float64Array): void {
-    for (let at = 0; at < samples.length; at += sampleNumbers) samples[at]! += this.#inGroup.by + this.#inRun.by;
+    for (let at = 0; at < samples.length; at += sampleNumbers)
+      samples[at]! += this.#inGroup.by + this.#inRun.by;
   }
 }
 
@@ -45,19 +57,27 @@ export function newRunTotals(run: BenchPlan): RunTotals {
   return new RunTotals(operationNames(run), wholeLoad(groupPlans(run)).hasServiceTimes, asideNames(run));
 }
 
-interface Move { by: number; length: number; needsService: boolean }
+interface Move {
+  by: number;
+  length: number;
+  needsService: boolean;
+}
 
 const noLatencies = new LatencyHistogram().encode();
 const noOperations: OperationWindow = {
-ok: 0, missing: 0, failed: 0, units: 0, retried: 0, dropped: 0,
-latencies: noLatencies, service: null, failures: [],
+  ok: 0,
+  missing: 0,
+  failed: 0,
+  units: 0,
+  retried: 0,
+  dropped: 0,
+  latencies: noLatencies,
+  service: null,
+  failures: [],
 };
 
 /** Moves the operations `by` places in a list of `length` operations. */
-function moved(
-  report: WindowReport,
-  { by, length, needsService }: Move,
-): WindowReport {
+function moved(report: WindowReport, { by, length, needsService }: Move): WindowReport {
   const phase = ({ operations, errors, lags }: PhaseReport): PhaseReport => ({
     operations: Array.from({ length }, (_, index) => {
       const counts = operations[index - by] ?? noOperations;
@@ -66,5 +86,10 @@ function moved(
     errors: errors.map((error) => ({ ...error, operation: error.operation + by })),
     lags,
   });
-  return { ...report, measured: phase(report.measured), outside: report.outside && phase(report.outside), slices: report.slices && withShiftedOperations(report.slices, by) };
+  return {
+    ...report,
+    measured: phase(report.measured),
+    outside: report.outside && phase(report.outside),
+    slices: report.slices && withShiftedOperations(report.slices, by),
+  };
 }

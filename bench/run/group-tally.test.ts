@@ -10,7 +10,9 @@ import { GroupTally } from './group-tally.js';
 /** Simulates 30 s of reads at 100/s, beside a group that runs from 10 s to 20 s. */
 function tallyOf(latencyMs: (second: number) => number, backlog: (second: number) => number = () => 1) {
   const groups = { reads: { rate: 100 }, scan: { rate: 1, start: '10s', duration: '10s' } };
-  const plan = resolveStorePlan(nullDriver, undefined, [{ duration: '30s', operations: { get: 1 }, threads: 1, groups }]);
+  const plan = resolveStorePlan(nullDriver, undefined, [
+    { duration: '30s', operations: { get: 1 }, threads: 1, groups },
+  ]);
   const all = groupsOf(plan);
   const tally = new GroupTally(all[0]!, all, plan);
   const counts = { offered: 100, offeredMeasured: 100, dropped: 0, limitedUs: 0 };

@@ -3,15 +3,12 @@ import { runAtOnce } from '../../platform/sliced-work.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { type ClientGroup, isConstantLoad, periodOf } from '../config/client-groups.js';
 import { withoutSuccesses } from '../faults/slice-timeline.js';
-import {
-  plannedMs,
-  type WindowReport,
-} from '../load/load-plan.js';
+import { plannedMs, type WindowReport } from '../load/load-plan.js';
 import { FineSeries } from '../statistics/index.js';
 import { CollectedWindow, WindowMerger } from './collected-window.js';
+import { GroupReports } from './group-reports.js';
 import { LoadTally, steadyToMs } from './load-tally.js';
 import type { RunTotals } from './run-totals.js';
-import { GroupReports } from './group-reports.js';
 
 type Period = ReturnType<typeof periodOf>;
 
@@ -76,7 +73,7 @@ export class GroupTally extends LoadTally {
     this.#addToSides(report, boundaryMs, thread);
     const { slices, ...inRun } = this.reports.inRun(report);
     return {
-...inRun,
+      ...inRun,
       // The last operations of a group that ends early must not stretch the window of the others.
       toMs:
         report.isLast && boundaryMs < plannedMs(this.#run) ? Math.min(report.toMs, boundaryMs) : report.toMs,
@@ -143,4 +140,3 @@ function stretchesOf(active: Period, all: readonly ClientGroup[]): Stretch[] {
       return { ...period, series: new FineSeries(period), isConstant };
     });
 }
-

@@ -85,7 +85,10 @@ describe.skipIf(redisMissing)('client groups', () => {
       expect([await main.counter('db0:keys='), await other.counter('db0:keys=')]).toEqual([0, 1]);
     }));
 
-  test.each([['healthy', 0], ['lossy', 4]])('are verified together on a %s store', (state, exitCode) =>
+  test.each([
+    ['healthy', 0],
+    ['lossy', 4],
+  ])('are verified together on a %s store', (state, exitCode) =>
     withFolder(async (folder) => {
       const { endpoint } = await redis();
       const groups = {
@@ -94,14 +97,28 @@ describe.skipIf(redisMissing)('client groups', () => {
         c: { operations: { get: 1 }, keyPrefix: 'c:' },
         feed: { produce: 'stream' },
       };
-      const faults = state === 'healthy' ? [] : [{ at: '1ms', command: ['redis-cli', '-u', endpoint, 'DEL', 'c:7'] }];
-      const load = { rate: 200, duration: '2s', keyPrefix: 'k:', keyGenerator: 'uniform_int:20', preload: true };
-      const { code, stdout } = await bench(folder, { ...load, endpoint, groups, faults }, 'run', '--verify', 'linearizable,no-lost-writes');
+      const faults =
+        state === 'healthy' ? [] : [{ at: '1ms', command: ['redis-cli', '-u', endpoint, 'DEL', 'c:7'] }];
+      const load = {
+        rate: 200,
+        duration: '2s',
+        keyPrefix: 'k:',
+        keyGenerator: 'uniform_int:20',
+        preload: true,
+      };
+      const { code, stdout } = await bench(
+        folder,
+        { ...load, endpoint, groups, faults, busyPoll: false },
+        'run',
+        '--verify',
+        'linearizable,no-lost-writes',
+      );
       expect(code, stdout).toBe(exitCode);
       const { verification, operations } = (await readRunFiles(join(folder, 'out'))).results;
       expect(verification!.audit).toMatchObject({ keys: 50, unread: 0 });
       expect(operations['a.get']).toMatchObject({ returnedBytes: 100 * operations['a.get']!.ok });
-    }));
+    }),
+  );
 
   test('are varied by a sweep', () =>
     withFolder(async (folder) => {

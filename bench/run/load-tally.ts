@@ -1,13 +1,14 @@
 // The running totals from which a load is judged. A run has one tally, and one more for each of its client groups.
+
+import { type WholeLoad, wholeLoad } from '../config/client-groups.js';
 import type { GroupPlan, RunSettings } from '../config/plan-types.js';
+import { SliceTimeline } from '../faults/slice-timeline.js';
 import type { ThreadReport, WindowReport } from '../load/load-plan.js';
 import { BusyShares, LoopDelays, measuredShare } from '../load/resource-probe.js';
 import { FineSeries, type SilenceWatch } from '../statistics/index.js';
 import { type CollectedWindow, limitedShare } from './collected-window.js';
 import type { RunTotals } from './run-totals.js';
 import { SuccessWatch } from './success-watch.js';
-import { type WholeLoad, wholeLoad } from '../config/client-groups.js';
-import { SliceTimeline } from '../faults/slice-timeline.js';
 
 /** Delays of the load threads in the measured phase. */
 interface GeneratorHealth extends Pick<ThreadReport, 'gcPauses' | 'gcMs' | 'gcMaxMs'> {
@@ -46,8 +47,8 @@ export class LoadTally {
   readonly #successes: SuccessWatch;
 
   constructor(plan: RunSettings, loads: readonly GroupPlan[], totals: RunTotals) {
-this.loads = loads;
-this.whole = wholeLoad(loads);
+    this.loads = loads;
+    this.whole = wholeLoad(loads);
     this.plan = plan;
     this.totals = totals;
     this.series = new FineSeries({ fromMs: plan.warmUpMs, toMs: steadyToMs(plan) });

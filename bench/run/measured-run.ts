@@ -6,15 +6,18 @@ import type { Results, Verdict } from '../../results/schema.js';
 import type { Measurement } from '../../results/tables.js';
 import { formatEndpoint } from '../../results/text/formats.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { groupPlans } from '../config/client-groups.js';
 import { describeLoad } from '../config/describe-load.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
 import { withThresholds } from '../judge/threshold.js';
 import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 import type { FoundDriver } from '../load/find-driver.js';
+import { mayBeInProcess } from '../load/in-process.js';
 import { plannedMs } from '../load/load-plan.js';
 import { type LoadHost, type LoadProbe, LoadThreads, type ThreadEnd } from '../load/load-threads.js';
 import { type ResourceTotals, versionFacts } from '../load/resource-probe.js';
+import { threadPlans } from '../load/thread-plans.js';
 import { recordedMax } from '../load/trace-recorder.js';
 import { type TraceFile, writeViolationsFile } from '../report/files/index.js';
 import type { RunWatch } from '../report/live/run-watch.js';
@@ -30,8 +33,6 @@ import { RunFaults, type RunFaultsOptions } from './run-faults.js';
 import { RunFiles } from './run-files.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import type { RunVerification } from './run-verification.js';
-import { groupPlans } from '../config/client-groups.js';
-import { threadPlans } from '../load/thread-plans.js';
 
 /** The machine is sampled once per report interval, clamped to this range. */
 const machineMsMin = 250;
@@ -234,6 +235,7 @@ export class MeasuredRun {
       machine: machine.readings,
       serversLost: store?.lost ?? [],
       faultOutcomes: faults.outcomes,
+      isInProcess: mayBeInProcess(plan, this.#options.found.driver),
     });
   }
 
@@ -315,8 +317,7 @@ export class MeasuredRun {
     await faults?.end();
     faults?.close();
     await terminateInTime(this.#threads);
-    for (const line of await this.#removeTopics())
-      this.#options.note(line);
+    for (const line of await this.#removeTopics()) this.#options.note(line);
     await this.#verification?.removeKeys();
     await files?.close();
   }

@@ -1,7 +1,13 @@
 // The totals of some of a run's windows, for the run and for each client group.
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { type ClientGroup, groupPlans, groupsOf, type WholeLoad, wholeLoad } from '../config/client-groups.js';
+import {
+  type ClientGroup,
+  groupPlans,
+  groupsOf,
+  type WholeLoad,
+  wholeLoad,
+} from '../config/client-groups.js';
 import type { WindowReport } from '../load/load-plan.js';
 import { GroupReports, newRunTotals } from './group-reports.js';
 import type { RunTotals } from './run-totals.js';
@@ -39,7 +45,16 @@ export class PhaseTotals {
   resultsOf(results: Results): Results {
     const measuredSeconds = this.#seconds;
     const phase = { measuredSeconds, timeoutMs: this.#whole.timeoutMs, unstarted: 0 };
-    const groups = results.groups?.map((group, index) => ({ ...group, measuredSeconds, total: this.#groups[index]!.totals.statistics(phase).total }));
-    return { ...results, ...this.#totals.statistics(phase), ...(groups && { groups }), run: { ...results.run, measuredSeconds } };
+    const groups = results.groups?.map((group, index) => ({
+      ...group,
+      measuredSeconds,
+      total: this.#groups[index]!.totals.statistics(phase).total,
+    }));
+    return {
+      ...results,
+      ...this.#totals.statistics(phase),
+      ...(groups && { groups }),
+      run: { ...results.run, measuredSeconds },
+    };
   }
 }

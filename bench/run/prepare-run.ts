@@ -2,12 +2,19 @@
 // anything starts.
 
 import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
-import { type BenchPlan, type GroupPlan, driverNameOf, resolveStorePlan } from '../config/bench-plan.js';
+import { type BenchPlan, driverNameOf, type GroupPlan, resolveStorePlan } from '../config/bench-plan.js';
 import { groupPlans } from '../config/client-groups.js';
 import { readFlags } from '../config/config-layer.js';
 import type { Driver } from '../config/driver.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
 import type { BenchFlags } from '../config/flags.js';
+import {
+  misdirectedProblems,
+  overriddenNote,
+  overriddenSettings,
+  type Setting,
+  settingsIn,
+} from '../config/overridden-settings.js';
 import { pathNotes, prefixNotes, setupNotes } from '../config/plan-data.js';
 import { type ConfigSource, ResolvedConfig } from '../config/resolved-config.js';
 import type { BenchConfigInput } from '../config/schema.js';
@@ -25,7 +32,7 @@ import { proxyProblems } from '../stores/proxy/proxy-problems.js';
 import { selectStore } from '../stores/select-store.js';
 import { headerBytes } from '../verify/index.js';
 import { exhausted, GeneratorError } from '../workload/generators/index.js';
-import { misdirectedProblems, overriddenNote, overriddenSettings, type Setting, settingsIn } from '../config/overridden-settings.js';
+import { instanceNotes } from './one-instance.js';
 
 export interface PreparedRun {
   found: FoundDriver;
@@ -72,7 +79,8 @@ export async function prepareRun(
     problems,
   );
   const launch = plan && (await checkLaunch(plan));
-  if (plan !== undefined) problems.push(...networkProblems(plan), ...misdirectedProblems(plan, flags), ...launch!.problems);
+  if (plan !== undefined)
+    problems.push(...networkProblems(plan), ...misdirectedProblems(plan, flags), ...launch!.problems);
   if (found !== undefined && plan !== undefined)
     problems.push(...endpointProblems(plan, found), ...proxyProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)
@@ -83,13 +91,18 @@ export async function prepareRun(
   const notes = [
     ...fromFile.notes,
     ...[...overridden].map(overriddenNote),
-...loads.flatMap((load) => prefixNotes(load, found.driver)),
+    ...loads.flatMap((load) => prefixNotes(load, found.driver)),
     ...setupNotes(plan, found.driver),
     ...loads.flatMap(pathNotes),
+    ...instanceNotes({ plan, found }),
     ...launch!.notes,
     ...isolationNotes(plan),
     ...randomFaultNotes(plan.faults, plan.randomSeed),
-    ...(await Promise.all([...new Set(loads.map(({ endpoints }) => endpoints))].map((list) => addressNotes(list)))).flat(),
+    ...(
+      await Promise.all(
+        [...new Set(loads.map(({ endpoints }) => endpoints))].map((list) => addressNotes(list)),
+      )
+    ).flat(),
   ];
   return { found, plan, notes: [...new Set(notes)], given: settingsIn(ofUser), overridden };
 }

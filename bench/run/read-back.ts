@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { formatDurationMs } from '../../results/text/formats.js';
 import type { GroupPlan } from '../config/bench-plan.js';
+import { waitMsMax } from '../config/time-schema.js';
 import type { AuditPlan, FromLoadThread, OperationsReport } from '../load/load-plan.js';
 import type { LoadHost } from '../load/load-threads.js';
 import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
-import { waitMsMax } from '../config/time-schema.js';
 
 /**
  * Reading stops after this long without a successful read, or after twice the operation timeout if that is

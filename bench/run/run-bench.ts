@@ -5,6 +5,7 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import { groupPlans, wholeLoad, withDriverOptions } from '../config/client-groups.js';
 import { needProxy } from '../faults/planned-fault.js';
 import type { RemoteAgents } from '../load/agents/index.js';
+import { KeptThreads } from '../load/kept-threads.js';
 import { type LoadHost, localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
 import { storeDataLines } from '../report/terminal/console-report.js';
@@ -16,6 +17,7 @@ import type { StartedStore } from '../stores/started-store.js';
 import { checkRun } from './check-run.js';
 import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, probeIntervalMs, type RunOptions, type RunOutcome } from './measured-run.js';
+import { needsOneInstance } from './one-instance.js';
 import { writeResults } from './run-files.js';
 import { RunVerification } from './run-verification.js';
 import type { OverwritePause } from './store-data/overwrite-pause.js';
@@ -54,6 +56,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
   // Start the first load thread now, so that it loads its code while the store is being prepared.
   const hasWorkers = plan.agents === undefined && !('object' in found.reference);
   const endSpare = hasWorkers && slices === undefined ? startSpareWorker() : undefined;
+  const kept = endSpare && needsOneInstance(options) ? new KeptThreads() : undefined;
   let store: StartedStore | undefined;
   let agents: RemoteAgents | undefined;
   try {
@@ -70,13 +73,10 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
       agents = await reserveAgents({ ...plan.agents, endpoints, driver: found.reference, signal, note });
       if (agents === undefined) return undefined;
     }
-    const host = agents ?? slices?.unmeasuredHost ?? localHost;
+    const host = agents ?? slices?.unmeasuredHost ?? kept?.host ?? localHost;
     const served = await servedPlan(options, store);
     slices?.onStore(store);
-    // The probe follows the wall clock, on which the warm-ups of all loads pass before the measurement.
-    const warmUpMs = plan.warmUpMs * (slices?.host.sharedBy ?? 1);
-    const probed = { ...served, warmUpMs, reportIntervalMs: probeIntervalMs(plan, slices?.host) };
-    const storeProbe = new StoreProbe({ plan: probed, driver: found.reference, started: store });
+    const storeProbe = probeOf({ ...options, plan: served }, store);
     await storeProbe.measureFresh();
     const unmeasured = { plan: served, driver: found.reference, host, signal, note };
     const verification = plan.verify && new RunVerification(plan.verify);
@@ -101,7 +101,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
         store,
         storeProbe,
         verification,
-      });
+      }).finally(() => kept?.close());
     });
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);
@@ -113,8 +113,16 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
   } finally {
     await agents?.dismiss();
     await store?.stop();
+    await kept?.close();
     await endSpare?.();
   }
+}
+
+function probeOf({ plan, found, slices }: RunBenchOptions, store: StartedStore | undefined): StoreProbe {
+  // The probe follows the wall clock, on which the warm-ups of all loads pass before the measurement.
+  const warmUpMs = plan.warmUpMs * (slices?.host.sharedBy ?? 1);
+  const probed = { ...plan, warmUpMs, reportIntervalMs: probeIntervalMs(plan, slices?.host) };
+  return new StoreProbe({ plan: probed, driver: found.reference, started: store });
 }
 
 /** Fills in the addresses of a store that rkv started, and the driver's defaults for this store. */

@@ -16,10 +16,10 @@ import {
 } from '../report/terminal/live-block.js';
 import { LatencyHistogram, latencyStatistics } from '../statistics/index.js';
 import { CollectedWindow, type MergedWindow, WindowMerger } from './collected-window.js';
+import { newRunTotals } from './group-reports.js';
 import { GroupTally } from './group-tally.js';
 import { LoadTally } from './load-tally.js';
 import type { RunFiles } from './run-files.js';
-import { newRunTotals } from './group-reports.js';
 
 type LiveFigures = Pick<LiveState, 'opsPerSecond' | 'operations' | 'schedule'>;
 
@@ -44,7 +44,9 @@ export class RunCollector extends LoadTally {
     const names = operationNames(plan);
     super(plan, groupPlans(plan), newRunTotals(plan));
     this.#aside = asideNames(plan);
-    this.groups = hasGroups(plan) ? groupsOf(plan).map((group, _, all) => new GroupTally(group, all, plan)) : [];
+    this.groups = hasGroups(plan)
+      ? groupsOf(plan).map((group, _, all) => new GroupTally(group, all, plan))
+      : [];
     this.#watcher = watch;
     this.#files = files;
     this.#sinks = sinks?.isEmpty === false ? sinks : undefined;
@@ -132,7 +134,10 @@ export class RunCollector extends LoadTally {
   }
 }
 
-function liveOf({ names, aside }: Record<'names' | 'aside', readonly string[]>, { fromMs, toMs, operations, schedule }: CollectedWindow): LiveFigures {
+function liveOf(
+  { names, aside }: Record<'names' | 'aside', readonly string[]>,
+  { fromMs, toMs, operations, schedule }: CollectedWindow,
+): LiveFigures {
   const seconds = Math.max(toMs - fromMs, 1) / 1000;
   const shown = operations.map(({ ok, latencies }, index): LiveOperation => {
     const statistics = latencyStatistics(latencies);
@@ -144,7 +149,9 @@ function liveOf({ names, aside }: Record<'names' | 'aside', readonly string[]>, 
     };
   });
   return {
-    opsPerSecond: shown.filter(({ name }) => !aside.includes(name)).reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0),
+    opsPerSecond: shown
+      .filter(({ name }) => !aside.includes(name))
+      .reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0),
     operations: shown,
     schedule:
       schedule === undefined

@@ -48,7 +48,10 @@ export function deliveriesOf({ plan, driver, ends, agents = [] }: EndedRun): Del
       const receipts = consumed.map((one) => one.receipts);
       const reason = consumed.find(({ disconnects }) => disconnects > 0)?.disconnectReason;
       return {
-        group: group.name, from, via, promises,
+        group: group.name,
+        from,
+        via,
+        promises,
         counts: isWhole ? countDeliveries({ promises, producers }, acknowledged, receipts) : null,
         foreign: consumed.reduce((sum, { foreign }) => sum + foreign, 0),
         disconnects: consumed.reduce((sum, { disconnects }) => sum + disconnects, 0),

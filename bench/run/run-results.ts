@@ -16,7 +16,8 @@ import type {
 } from '../../results/schema.js';
 import { formatEndpoint } from '../../results/text/formats.js';
 import { type BenchPlan, startsStore } from '../config/bench-plan.js';
-import { groupAnnotations, operationsOf, periodOf } from '../config/client-groups.js';
+import { groupAnnotations, groupsOf, operationsOf, periodOf } from '../config/client-groups.js';
+import type { GroupPlan, RunSettings } from '../config/plan-types.js';
 import { configOf } from '../config/recorded-settings.js';
 import { explainsSilence, faultAnnotations } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
@@ -29,12 +30,11 @@ import { mergePauses } from '../load/merge-pauses.js';
 import { machineFacts, type ResourceTotals } from '../load/resource-probe.js';
 import { latencyStatistics, runIntervals, type Silence, steadyStateOf } from '../statistics/index.js';
 import { capacities, type MachineReading, machineLoad } from '../stores/probes/machine-watch.js';
+import { reportsOfFaults } from './fault-results.js';
 import { besideOthers, groupSteadyState } from './group-results.js';
 import type { GroupTally } from './group-tally.js';
 import type { LoadTally } from './load-tally.js';
 import type { RunCollector } from './run-collector.js';
-import { type GroupPlan, type RunSettings } from '../config/plan-types.js';
-import { reportsOfFaults } from './fault-results.js';
 
 interface ResultsInput {
   id: string;
@@ -98,6 +98,7 @@ export function resultsOf(input: ResultsInput): Results {
     ...(input.deliveries?.length && { deliveries: input.deliveries }),
     ...(intervals && { intervals }),
     generator,
+    ...inProcessFacts(input.ends),
     ...(verification === undefined ? {} : { verification }),
     ...(recorded === undefined ? {} : { recorded }),
     ...(faults.length > 0 ? { faults } : {}),
@@ -113,7 +114,10 @@ export function resultsOf(input: ResultsInput): Results {
 type RunSoFar = Pick<
   ResultsInput,
   'plan' | 'collector' | 'machine' | 'serversLost' | 'faultOutcomes' | 'topology'
->;
+> & {
+  /** A guess, until the threads have ended. */
+  isInProcess?: boolean;
+};
 
 /** Returns the verdict of a run in progress, or null if it is too early to judge. */
 export function verdictSoFar(run: RunSoFar): Verdict | null {
@@ -230,7 +234,11 @@ type MeasuredFacts = Pick<Results, 'total' | 'operations' | 'errors'> & {
 function measuredFacts({ plan, collector, machine }: Load, unstarted = 0): MeasuredFacts {
   const { totals, series, measuredMs, endMs } = collector;
   return {
-    ...totals.statistics({ measuredSeconds: measuredMs / 1000, timeoutMs: collector.whole.timeoutMs, unstarted }),
+    ...totals.statistics({
+      measuredSeconds: measuredMs / 1000,
+      timeoutMs: collector.whole.timeoutMs,
+      unstarted,
+    }),
     schedule: scheduleOutcome({ plan, collector }),
     steadyState: steadyStateOf({
       ...series.until(endMs),
@@ -294,7 +302,7 @@ function scheduleOutcome({ plan, collector }: Pick<Load, 'plan' | 'collector'>):
   };
 }
 
-function generatorFacts({ collector, ends, resources, agents }: ResultsInput) {
+function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInput) {
   const { totals, health } = collector;
   // CPU time covers the whole run, so the operation count must include warm-up and cool-down too.
   const ended = totals.ok + totals.failed + totals.outside.ok + totals.outside.failed;
@@ -308,6 +316,7 @@ function generatorFacts({ collector, ends, resources, agents }: ResultsInput) {
     scheduleLagMs: lagsOf(collector),
     ...(wakes.length === 0 ? {} : { wakeLateMs: Math.max(...wakes) }),
     ...(collector.whole.isOpen && { pacing: ends.every((end) => end.hasPolled) ? 'busy-poll' : 'sleep' }),
+    rehearsals: groupsOf(plan).map(({ firstThread }) => ends[firstThread]?.rehearsal ?? 'none'),
     pauses: mergePauses(ends),
     eventLoopDelayMs: { p99: health.loopDelays.p99Ms, max: health.loopDelays.maxMs },
     gcPauses: { count: health.gcPauses, totalMs: health.gcMs, maxMs: health.gcMaxMs },
@@ -316,6 +325,13 @@ function generatorFacts({ collector, ends, resources, agents }: ResultsInput) {
     rssBytesEnd: resources.rssBytesEnd,
     ...(agents === undefined ? {} : { agents }),
   } satisfies Results['generator'];
+}
+
+function inProcessFacts(ends: readonly ThreadEnd[]): Pick<Results, 'inProcess'> {
+  if (!ends.every(({ inProcess }) => inProcess)) return {};
+  const costsNs = ends.flatMap(({ inProcess }) => inProcess!.ownNsPerOp ?? []);
+  const ownNsPerOp = costsNs.reduce((sum, ns) => sum + ns, 0) / ends.length;
+  return { inProcess: costsNs.length === ends.length ? { ownNsPerOp } : {} };
 }
 
 function lagsOf(collector: LoadTally): LatencyStatistics | null {
@@ -345,6 +361,7 @@ function verdictInput(
     ends = [],
     verification,
     slicedSides,
+    isInProcess = false,
   }: Load & Partial<Pick<ResultsInput, 'agents' | 'ends' | 'verification' | 'slicedSides'>>,
 ): VerdictInput {
   const { responseTimeMs, serviceTimeMs } = total;
@@ -361,6 +378,7 @@ function verdictInput(
     measuredSeconds: collector.measuredMs / 1000,
     warmUpSeconds: plan.warmUpMs / 1000,
     busyShare: generator.loadThreadUtilization,
+    isInProcess: ends.length === 0 ? isInProcess : ends.every(({ inProcess }) => inProcess),
     proxyBusyShare: generator.proxyUtilization,
     serversLost,
     workers: collector.whole.concurrentWorkers,

@@ -166,7 +166,10 @@ export class RunTotals {
       missing: totals.missing,
       ...(totals.mismatched > 0 && { mismatched: totals.mismatched }),
       ...(totals.lookups > 0 && { lookups: totals.lookups, lookupMisses: totals.lookupMisses }),
-      ...(totals.returnedValues > 0 && { returnedValues: totals.returnedValues, returnedBytes: totals.returnedBytes }),
+      ...(totals.returnedValues > 0 && {
+        returnedValues: totals.returnedValues,
+        returnedBytes: totals.returnedBytes,
+      }),
       failed: totals.failed,
       units: totals.units,
       retried: totals.retried,

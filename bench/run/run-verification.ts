@@ -3,6 +3,8 @@
 import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan, GroupPlan } from '../config/bench-plan.js';
+import { groupPlans } from '../config/client-groups.js';
+import { readingLoad, verifyingLoad } from '../config/plan-group-verification.js';
 import type { PlannedVerification } from '../config/plan-verification.js';
 import { writeOnceRate } from '../config/plan-write-once.js';
 import type { FoundDriver } from '../load/find-driver.js';
@@ -41,8 +43,6 @@ import { type FinalReadsContext, readBack } from './read-back.js';
 import { forEachRecord } from './recorded-operations.js';
 import { writeHistory } from './write-history.js';
 import { WriteOnceKeys } from './write-once-keys.js';
-import { groupPlans } from '../config/client-groups.js';
-import { readingLoad, verifyingLoad } from '../config/plan-group-verification.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 
@@ -169,7 +169,8 @@ export class RunVerification {
   async readCounters(context: AuditContext): Promise<void> {
     if (context.found.driver.forgetsAtClose === true) return;
     const names = new Map<number, Buffer>();
-    for (const load of groupPlans(context.plan)) for (const name of countersOf(load)) names.set(hashKey(name, 0, name.length), name);
+    for (const load of groupPlans(context.plan))
+      for (const name of countersOf(load)) names.set(hashKey(name, 0, name.length), name);
     if (names.size === 0) return;
     context.note(`Verifying: reading the initial values of ${counted(names.size, 'counter')} ...`);
     this.#initialProblem = await this.#read(context, new Set(names.keys()), (key) => names.get(key)!);

@@ -2,13 +2,13 @@
 // until V8 has compiled their code, which takes from a few seconds to half a minute.
 import { formatRate } from '../../results/format.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { groupPlans, type WholeLoad, wholeLoad } from '../config/client-groups.js';
 import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 import type { LoadPlan, WindowReport } from '../load/load-plan.js';
 import { type LoadHost, LoadThreads } from '../load/load-threads.js';
-import { hasSettled, LatencyHistogram, latencyStatistics, settlingWindows } from '../statistics/index.js';
-import { groupPlans, type WholeLoad, wholeLoad } from '../config/client-groups.js';
 import { threadPlans } from '../load/thread-plans.js';
 import { unmeasuredPlan } from '../load/unmeasured-plan.js';
+import { hasSettled, LatencyHistogram, latencyStatistics, settlingWindows } from '../statistics/index.js';
 
 /** After this long the measurement starts anyway, and its steady-state test reports any remaining trend. */
 const warmUpMsMax = 60_000;
@@ -57,7 +57,15 @@ export async function warmUpServers({ plan, driver, host, signal, note }: WarmUp
 function warmUpPlan(plan: LoadPlan): LoadPlan {
   // The values of a verified run need their header, or the run would find foreign ones.
   const { mode, order, outcomes, verify } = plan;
-  return { ...unmeasuredPlan(plan), mode, order, outcomes, verify, durationMs: warmUpMsMax, reportIntervalMs: windowMs };
+  return {
+    ...unmeasuredPlan(plan),
+    mode,
+    order,
+    outcomes,
+    verify,
+    durationMs: warmUpMsMax,
+    reportIntervalMs: windowMs,
+  };
 }
 
 /** The servers' speed in each window: throughput in a closed loop, inverse median latency in an open loop. */

@@ -7,8 +7,7 @@ import { ink } from './ink.js';
 import { type PageRun, type PageWindow, untilNow } from './page-run.js';
 import type { PanelSource, PlannedPanel } from './panel-stack.js';
 import type { Line, PanelContent } from './time-panel.js';
-import { failuresOf, latencyOf, lineOf, rateOf } from './window-lines.js';
-import { summedRate } from './window-lines.js';
+import { failuresOf, latencyOf, lineOf, rateOf, summedRate } from './window-lines.js';
 
 export class RunCharts implements PanelSource {
   /** A live page replaces this object on each update. */
@@ -83,10 +82,13 @@ export class RunCharts implements PanelSource {
     const { windows, title, last, groups } = this.run;
     // The offered rate is that of all groups together, so it fits none of their lines.
     if (groups !== undefined && chosen === undefined)
-      return groups.map(({ name, operations }) => lineOf(name, operationColor(operations[0]!), windows, (window) => summedRate(window, operations)));
-    const offered = groups === undefined && windows.some((window) => window.offered !== null)
-      ? [lineOf('offered', offeredColor, windows, (window) => window.offered)]
-      : [];
+      return groups.map(({ name, operations }) =>
+        lineOf(name, operationColor(operations[0]!), windows, (window) => summedRate(window, operations)),
+      );
+    const offered =
+      groups === undefined && windows.some((window) => window.offered !== null)
+        ? [lineOf('offered', offeredColor, windows, (window) => window.offered)]
+        : [];
     return [
       ...this.#lastRun('', chosen, (operation) => (window) => rateOf(window, operation)),
       ...offered,

@@ -40,7 +40,10 @@ export function rateOf(window: PageWindow, chosen: number | undefined): number |
 
 /** Returns the rate of these operations together. */
 export function summedRate(window: PageWindow, operations: readonly number[]): number | null {
-  return perSecond(operations.reduce((sum, index) => sum + (window.operations[index]?.ok ?? 0), 0), window);
+  return perSecond(
+    operations.reduce((sum, index) => sum + (window.operations[index]?.ok ?? 0), 0),
+    window,
+  );
 }
 
 /** Returns the operations that count in a run's throughput, which deliveries and connects do not. */

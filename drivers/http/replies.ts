@@ -51,8 +51,13 @@ export class Replies {
   }
 
   /** Counts the body of a GET. The size of a compressed one says nothing about the value. */
-  countValue(ticket: number, { request }: Exchange, { status, contentEncoding, bodyBytes }: ReplyReader): void {
-    if (status < 300 && request.method === 'GET' && contentEncoding === '') this.#context.returned?.(ticket, 1, bodyBytes);
+  countValue(
+    ticket: number,
+    { request }: Exchange,
+    { status, contentEncoding, bodyBytes }: ReplyReader,
+  ): void {
+    if (status < 300 && request.method === 'GET' && contentEncoding === '')
+      this.#context.returned?.(ticket, 1, bodyBytes);
   }
 
   /** Counts a read that is one of several requests, because the operation's outcome reflects only the last. */

@@ -82,8 +82,7 @@ export class PostgresProtocol implements SqlProtocol {
       onFrame: (bytes, start, end) => this.#onMessage(bytes, start, end),
       takesBeginning: (bytes, start) => {
         if (bytes[start] !== rowMessage || replies.isObserved) return false;
-        this.#replies.row(end - start - headerBytes - 2 - 4 * bytes.readUInt16BE(start + headerBytes));
-        this.#rows++;
+        this.#countRow(bytes, start);
         return true;
       },
     });
@@ -160,7 +159,7 @@ export class PostgresProtocol implements SqlProtocol {
     switch (type) {
       case rowMessage:
         if (this.#rows === 0 && this.#replies.isObserved) this.#observe(bytes, start + headerBytes);
-        this.#rows++;
+        this.#countRow(bytes, start);
         return;
       case readyMessage:
         this.#onReady(bytes[start + headerBytes]!);
@@ -178,6 +177,12 @@ export class PostgresProtocol implements SqlProtocol {
         if (!ignoredMessages.has(type))
           throw new Error(`message type ${type} is not part of the PostgreSQL protocol`);
     }
+  }
+
+  /** The size leaves out the number of columns and the first length, so it is exact for a single value. */
+  #countRow(bytes: Buffer, start: number): void {
+    this.#replies.row(Math.max(0, messageSize(bytes, start) - headerBytes - 6));
+    this.#rows++;
   }
 
   /** Reports the first column. A row has the number of columns, then each value's length and bytes. */

@@ -47,6 +47,7 @@ function harness(kind: 'postgres' | 'mysql', isObserved: boolean) {
     isObserved,
     ended: (rows, error) => void events.push(JSON.stringify({ rows, error })),
     observe: (source, start, end) => void events.push(`value ${source.toString('hex', start, end)}`),
+    row: () => {},
     refused: () => {},
   };
   const Protocol = { postgres: PostgresProtocol, mysql: MysqlProtocol }[kind];

@@ -21,6 +21,7 @@ export function formatCount(value: number): string {
 
 /** Formats with three significant digits: 0.0534 is "53.4 µs" and 12.3456 is "12.3 ms". */
 export function formatLatencyMs(ms: number): string {
+  if (ms > 0 && ms < 0.000_999_5) return `${threeFigures(ms * 1e6)} ns`;
   if (ms < 0.9995) return `${threeFigures(ms * 1000)} µs`;
   if (ms < 999.5) return `${threeFigures(ms)} ms`;
   return `${threeFigures(ms / 1000)} s`;

@@ -20,6 +20,9 @@ import {
 /** Above this share of misses, the report suggests preloading. */
 const missShareMax = 0.5;
 
+/** Percentiles have a resolution of 1 µs, which is too coarse below this. The mean is exact. */
+const resolvedMsMin = 0.005;
+
 type Statistic = Percentile | 'min' | 'mean' | 'max';
 
 const latencyColumns: readonly (Column & { statistic: Statistic })[] = [
@@ -134,7 +137,14 @@ function latencies<Item>(items: readonly Item[], timesOf: (item: Item) => Latenc
       return isSupported(statistic, times.count) ? formatPercentileMs(times[statistic]) : noValue;
     };
     const isEmptyTail = statistic === 'p999' && items.every((item) => cell(item) === noValue);
-    return { ...column, ...(isEmptyTail && { isDetail: true }), cell };
+    const isNeededMean =
+      statistic === 'mean' && items.some((item) => (timesOf(item)?.p50 ?? resolvedMsMin) < resolvedMsMin);
+    return {
+      ...column,
+      ...(isEmptyTail && { isDetail: true }),
+      ...(isNeededMean && { isDetail: false }),
+      cell,
+    };
   });
 }
 
@@ -205,7 +215,7 @@ export function loadSection(results: Results): Section {
   if (results.groups !== undefined) return { title: 'Load', parts: groupFacts(results) };
   if (schedule == null) {
     const text = 'latencies exclude queueing (coordinated omission); see --rate';
-    return { title: 'Load', parts: [{ name: 'Closed loop', text }] };
+    return { title: 'Load', parts: [{ name: 'Closed loop', text }, ...ownCost(results)] };
   }
   const { offeredPerSecond, achievedPerSecond, dropped, backlog, limitedShare } = schedule;
   const text = [
@@ -224,6 +234,20 @@ export function loadSection(results: Results): Section {
       ]),
     ],
   };
+}
+
+/** rkv shares the thread with an in-process store, so its own work dilutes any difference between two stores. */
+function ownCost({ inProcess, total, config }: Results): Part[] {
+  if (inProcess?.ownNsPerOp === undefined || total.opsPerSecond === 0) return [];
+  const allMs = (1000 * config.threads) / total.opsPerSecond;
+  const ownMs = inProcess.ownNsPerOp / 1e6;
+  const share = ownMs < allMs ? `about ${formatLatencyMs(ownMs)}` : 'nearly all';
+  return [
+    {
+      name: 'In-process',
+      text: `${formatLatencyMs(allMs)} per operation, of which rkv itself takes ${share}`,
+    },
+  ];
 }
 
 /** Describes what rkv itself added to the latencies of an open loop. */

@@ -60,7 +60,11 @@ function nameOf(key: string): string {
 export function configurationSection({ config }: Results): Section {
   const { operations } = config;
   const ofLoads = (textOf: (load: Results['config']) => string): string =>
-    config.groups === undefined ? textOf(config) : Object.entries(config.groups).map(([name, load]) => `${name}: ${textOf(load)}`).join('; ');
+    config.groups === undefined
+      ? textOf(config)
+      : Object.entries(config.groups)
+          .map(([name, load]) => `${name}: ${textOf(load)}`)
+          .join('; ');
   const stepsOf = ({ steps = [] }: (typeof operations)[number]): string =>
     steps.map((step) => ('waitMs' in step ? `wait ${step.waitMs} ms` : step.operation)).join(', ');
   const mix = tableOf(operations, [
@@ -75,7 +79,10 @@ export function configurationSection({ config }: Results): Section {
         ['Driver', config.driver],
         [
           'Workers',
-          ofLoads(({ concurrentWorkers, threads, connections }) => `${formatCount(concurrentWorkers)} in ${counted(threads, 'thread')}, connections ${connections}`),
+          ofLoads(
+            ({ concurrentWorkers, threads, connections }) =>
+              `${formatCount(concurrentWorkers)} in ${counted(threads, 'thread')}, connections ${connections}`,
+          ),
         ],
         ['Keys', ofLoads((load) => JSON.stringify(load.keyGenerator))],
         ['Values', ofLoads((load) => JSON.stringify(load.valueGenerator))],

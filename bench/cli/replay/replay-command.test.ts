@@ -50,7 +50,7 @@ test('a replay keeps the run’s connection count, and suggests --record only wh
     });
   };
   const plain = await replay({});
-  expect(plain.plan.connections).toBe('per-worker');
+  expect(plain.plan.loads[0].settings.connections).toBe('per-worker');
   expect(plain.notes.join()).toContain('--record');
   expect((await replay({ command: 'GET {key}' })).notes.join()).not.toContain('--record');
 });

@@ -9,8 +9,10 @@ import { resolveCurrent } from '../../../results/current-run.js';
 import { readResults } from '../../../results/read-run.js';
 import type { Results } from '../../../results/schema.js';
 import type { GroupPlan } from '../../config/bench-plan.js';
+import { groupPlans } from '../../config/client-groups.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import { modeFlags, type RunArguments } from '../../config/flags.js';
+import { runOf } from '../../config/flat-plan.js';
 import { resolveSpans } from '../../config/plan-schedule.js';
 import { workloadHash } from '../../config/workload-hash.js';
 import { traceFileName } from '../../report/files/index.js';
@@ -20,8 +22,6 @@ import { withLead } from '../../workload/schedule/index.js';
 import { dryRunOption } from '../dry-run.js';
 import { runPrepared } from '../run-command.js';
 import { replayedSettings, replayNotes } from './replayed-settings.js';
-import { groupPlans } from '../../config/client-groups.js';
-import { runOf } from '../../config/flat-plan.js';
 
 interface ReplayArguments extends RunArguments {
   folder?: string | undefined;

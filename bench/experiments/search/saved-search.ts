@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { searchReportSchema } from '../../../results/findings.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
+import { flatPlan } from '../../config/flat-plan.js';
 import { operationsMaxDefault } from '../../config/plan-verification.js';
 import { readSavedState, resumeRefused } from '../series/run-series.js';
 import type { Trial } from './trial.js';
-import { flatPlan } from '../../config/flat-plan.js';
 
 const chartedTrial = searchReportSchema.shape.trials.element;
 const savedSearchSchema = z.object({

@@ -5,11 +5,12 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runAtOnce } from '../../../platform/sliced-work.js';
 import { resolveBenchPlan } from '../../config/bench-plan.js';
+import { runOf } from '../../config/flat-plan.js';
 import { CollectedWindow } from '../../run/collected-window.js';
 import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
 import { idleThread } from '../../testing/run-loops.js';
 import type { LoadPlan, WindowReport } from '../load-plan.js';
-import { LoadThreads } from '../load-threads.js';
+import { threadPlans } from '../thread-plans.js';
 import { PhaseCounters } from '../window-recorder.js';
 import { agentOf } from './remote-agents.js';
 
@@ -87,14 +88,7 @@ test('each worker is on exactly one machine, and every machine has workers', () 
     fc.property(counts, fc.nat(30), ({ agents, threads }, more) => {
       const config = { agents: { count: agents }, threads, concurrentWorkers: agents + more };
       const plan = resolveBenchPlan(driver, config);
-      const opened: LoadPlan[] = [];
-      const thread = { postMessage() {}, on() {}, once() {}, terminate: async () => {} };
-      const openThread = (one: LoadPlan) => {
-        opened.push(one);
-        return thread;
-      };
-      const host = { startDelayMs: 0, openThread, watch: () => ({ start() {}, stop: () => ({}) as never }) };
-      new LoadThreads({ plan, driver: { name: 'x' }, events: { onWindow() {}, onSamples() {} }, host });
+      const opened = threadPlans(runOf(plan), { name: 'x' });
       const ids = opened.flatMap(({ workerIds }) => workerIds).sort((a, b) => a - b);
       expect(ids).toEqual(Array.from({ length: agents + more }, (_, index) => index + 1));
       expect(opened.every((one) => one.threads === opened.length)).toBe(true);

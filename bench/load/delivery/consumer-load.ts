@@ -4,12 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../../platform/rkv-error.js';
 import { topicsOf } from '../../config/delivery.js';
 import type { Consumer } from '../../config/driver.js';
+import { SliceCounts } from '../../faults/slice-timeline.js';
 import { type Acknowledged, DeliveryTracker } from '../../verify/delivery/delivery-tracker.js';
 import { LoadLoop } from '../load-loop.js';
 import { driverOptionsOf, type LoadParts, type OpenLoad, openingMax } from '../open-load.js';
 import { WindowRecorder } from '../window-recorder.js';
 import { stamp, stampMark } from './message-stamp.js';
-import { SliceCounts } from '../../faults/slice-timeline.js';
 
 const resubscribePauseMs = 100;
 const drainCheckMs = 20;

@@ -2,18 +2,18 @@
 
 import { setTimeout as wait } from 'node:timers/promises';
 import type { PageActivity, PageRun } from '../../../charts/page/page-run.js';
+import { pageGroups } from '../../../charts/page-groups.js';
 import type { Topology } from '../../../results/fault-schema.js';
 import type { Verdict } from '../../../results/schema.js';
 import { groupAnnotations, operationNames } from '../../config/client-groups.js';
 import { describeLoad } from '../../config/describe-load.js';
+import { configOf } from '../../config/recorded-settings.js';
 import type { FaultOutcome } from '../../faults/fault-runner.js';
 import { LiveRun } from './live-run.js';
 import { pageChoices, planPageFault } from './page-faults.js';
 import { openPageServer, type PageServer } from './page-server.js';
 import type { RunWatch, WatchedRun, WatchedWindow } from './run-watch.js';
 import { readLastRun, readPageRun } from './stored-run.js';
-import { pageGroups } from '../../../charts/page-groups.js';
-import { configOf } from '../../config/recorded-settings.js';
 
 /** A page disconnects briefly when it is reloaded. After this long, it is assumed to be closed. */
 const absentMsMax = 3000;

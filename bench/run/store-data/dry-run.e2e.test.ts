@@ -2,6 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { groupPlans } from '../../config/client-groups.js';
 import { rkv, runRkv, until, withFolder } from '../../testing/run-rkv.js';
 import {
   freePort,
@@ -108,7 +109,7 @@ test('only the first run on a store pauses, and only without a prefix', async ()
   ] as const;
   const paused = [];
   for (const [port, holdsData, prefix] of runs)
-    paused.push(pause.isNeeded(await planOn(port, prefix), holdsData));
+    paused.push(pause.isNeeded(groupPlans(await planOn(port, prefix))[0]!, holdsData));
   expect(paused).toEqual([false, false, false, true, false]);
 });
 

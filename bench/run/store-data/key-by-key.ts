@@ -3,6 +3,7 @@
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
 import type { Driver } from '../../config/driver.js';
+import { waitMsMax } from '../../config/time-schema.js';
 import type { OperationsReport } from '../../load/load-plan.js';
 import { localHost } from '../../load/load-threads.js';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../../load/unmeasured-load.js';
 import { SeenKeys } from './seen-keys.js';
 import { describeKeys, listWrittenKeys } from './written-keys.js';
-import { waitMsMax } from '../../config/time-schema.js';
 
 /** Checking this many keys takes 100 seconds at 100,000 reads per second. */
 const keysMax = 10_000_000;
@@ -163,7 +163,10 @@ export class KeyByKey {
   ): Promise<Pick<LoadOutcome, 'ok' | 'missing'> & { problem: string | undefined }> {
     const { onOperations, signal, ...context } = { ...this.#context, ...changed };
     const silence = new AbortController();
-    const timer = setTimeout(() => silence.abort(), Math.max(silenceMsMin, Math.min(waitMsMax, 2 * context.plan.timeoutMs)));
+    const timer = setTimeout(
+      () => silence.abort(),
+      Math.max(silenceMsMin, Math.min(waitMsMax, 2 * context.plan.timeoutMs)),
+    );
     const until = {
       signal: AbortSignal.any([signal, silence.signal]),
       onOperations(report: OperationsReport): void {

@@ -27,9 +27,9 @@ export function dataParts(run: BenchPlan, driver: Driver): DataPart[] {
   const { loads: _, groupDefaults, ...settings } = run;
   if (groupDefaults === undefined) return [{ group: '', plan: groupsOf(run)[0]!.plan }];
   const commands = {
-...settings,
-...groupDefaults,
-verify: undefined,
+    ...settings,
+    ...groupDefaults,
+    verify: undefined,
     operations: unsentOperations,
     order: 'random' as const,
     threads: 1,
@@ -41,7 +41,13 @@ verify: undefined,
     const load = { ...plan, operations: plan.operations.length === 0 ? unsentOperations : plan.operations };
     // A group that only reads deletes nothing, because its store may be a replica or hold the keys of others.
     if (describeWrites(load, '', driver) === undefined) delete load.cleanUp;
-    const records = JSON.stringify([load.preload, load.keyPrefix, load.ttlMs, load.endpoints, load.driverOptions]);
+    const records = JSON.stringify([
+      load.preload,
+      load.keyPrefix,
+      load.ttlMs,
+      load.endpoints,
+      load.driverOptions,
+    ]);
     if (preloads.has(records)) load.preload = undefined;
     preloads.add(records);
     return { group: name, plan: load };

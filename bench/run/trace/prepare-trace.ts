@@ -4,6 +4,7 @@
 import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
 import { formatCount } from '../../../results/text/formats.js';
 import { type BenchPlan, driverNameOf } from '../../config/bench-plan.js';
+import { withLoads } from '../../config/client-groups.js';
 import { readFlags } from '../../config/config-layer.js';
 import { type BenchFlags, flagText, modeFlags } from '../../config/flags.js';
 import { loadConfig } from '../../config/load-config.js';
@@ -15,7 +16,6 @@ import type { OpenSchedule } from '../../workload/schedule/index.js';
 import { hitRatios, preloadOf, type Trace, withExpiryCommands } from '../../workload/trace/index.js';
 import { type PreparedRun, prepareRun } from '../prepare-run.js';
 import { readTrace, traceFormats } from './read-trace.js';
-import { withLoads } from '../../config/client-groups.js';
 
 const text = { type: 'string', requiresArg: true } as const;
 export const traceOptions = {
@@ -140,7 +140,10 @@ export async function prepareTrace(
   const { verify } = prepared.plan;
   const preload = preloadsTraceKeys ? preloadOf(read.asOperations(), read.entries) : undefined;
   const plan: BenchPlan = {
-    ...withLoads(prepared.plan, () => ({ ...(preloadsTraceKeys && { preload: undefined }), mode: { kind: 'rate', schedule: scheduleOf(entries, speed) } })),
+    ...withLoads(prepared.plan, () => ({
+      ...(preloadsTraceKeys && { preload: undefined }),
+      mode: { kind: 'rate', schedule: scheduleOf(entries, speed) },
+    })),
     ...spans,
     operationsMax: Number.POSITIVE_INFINITY,
     trace: { file, sha256, speed, entries, preload },

@@ -188,10 +188,10 @@ export class ReplyReader implements ReplyCounts {
         const size = readInteger(buffer, start + 1, end);
         if (size < 0) this.#element(replyNull);
         else {
-this.#skipBytes = size + 2;
-this.strings++;
-this.stringBytes += size;
-}
+          this.#skipBytes = size + 2;
+          this.strings++;
+          this.stringBytes += size;
+        }
         return;
       }
       case 0x2a: // * array
