@@ -7,7 +7,7 @@ import { needProxy } from '../faults/planned-fault.js';
 import { asideOf, groupsOf, operationsOf } from './client-groups.js';
 import { readLayer } from './config-layer.js';
 import type { Driver } from './driver.js';
-import { splitPlan } from './flat-plan.js';
+import { flatPlan, splitPlan } from './flat-plan.js';
 import {
   asOrdinaryGroup,
   deliveryProblems,
@@ -69,7 +69,7 @@ export function planGroups(driver: Driver, given: readonly Layer[], resolve: Pla
   if (problems.length > 0) throw new ConfigurationError(problems);
   if (first === undefined) throw new ConfigurationError([{ path: 'groups', message: noSender }]);
   const defaults = splitPlan(run);
-  const plan: BenchPlan = { ...defaults.run, loads: [first, ...others], groupDefaults: defaults.settings };
+  const plan: BenchPlan = { ...run, loads: [first, ...others], groupDefaults: defaults.settings };
   problems.push(...togetherProblems(plan, top));
   const verify = configs.reduce<BenchConfig['verify']>(
     (below, config) => withWriteOnceRate(config.verify, below) ?? below,
@@ -82,7 +82,7 @@ export function planGroups(driver: Driver, given: readonly Layer[], resolve: Pla
     problems,
   );
   if (problems.length > 0) throw new ConfigurationError(problems);
-  return plan;
+  return { ...plan, ...flatPlan(plan) };
 }
 
 /** A rate of 0 leaves a group out, and with a producer its consumers. */
