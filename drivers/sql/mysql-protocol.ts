@@ -270,7 +270,9 @@ export class MysqlProtocol implements SqlProtocol {
     const size = bytes.readUIntLE(start, 3);
     const isRow = this.#isInRows && this.#packetsToSkip === 0 && at < end && bytes[at] !== errorPacket;
     if (!isRow || size <= eofBytesMax || size === payloadBytesMax || this.#parts.length > 0) return false;
-    if (this.#replies.isObserved) return false;
+    // The first length must have arrived, which takes up to 9 bytes.
+    if (this.#replies.isObserved || end < at + 2 + 9) return false;
+    this.#replies.row(rowBytes(bytes, at + 2, at + size));
     this.#rows++;
     return true;
   }

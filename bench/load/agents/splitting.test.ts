@@ -9,7 +9,7 @@ import { runOf } from '../../config/flat-plan.js';
 import { CollectedWindow } from '../../run/collected-window.js';
 import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
 import { idleThread } from '../../testing/run-loops.js';
-import type { LoadPlan, WindowReport } from '../load-plan.js';
+import type { WindowReport } from '../load-plan.js';
 import { threadPlans } from '../thread-plans.js';
 import { PhaseCounters } from '../window-recorder.js';
 import { agentOf } from './remote-agents.js';
