@@ -64,7 +64,7 @@ describe('a load from several agents', () => {
   test('has every reason that prevents it named at once', () => {
     const config = { agents: { count: 3 }, concurrentWorkers: 2, sequentialIntStateDir: 'state' };
     expect(() => resolveBenchPlan(driver, config)).toThrow(
-      /the bundled cluster can only be reached from this machine.*\n.*3 agents need at least as many workers.*\n.*agents do not save state/,
+      /the bundled cluster can only be reached from this machine.*\n.*agents do not save state.*\n.*3 agents need at least as many workers/,
     );
   });
 

@@ -79,6 +79,7 @@ test('the workload hash and the plan hashes of --resume stay the same', async ()
       "an open loop on the bundled cluster": "workload f859efc4e43529e7, search fd66026a22ff5cf7, sweep c468578d2aadedb5",
       "commands": "workload 43216b7c4e299b30, search 69b2c4bb05ff678f, sweep 46a03dfcdf3972f7",
       "defaults": "workload ec466b225626a87a, search 8acdf6dbd2b93010, sweep c0b208f5bae7900b",
+      "groups": "workload 9375ab6b1b63a85e, search bec47e436b64e4f1, sweep 0500a4d8ac234855",
     }
   `);
 });
