@@ -1,4 +1,4 @@
-// The null driver: every operation succeeds at once, whatever its name. It measures the load generator alone: choosing
+// The null driver: every operation completes at once, whatever its name. It measures the load generator alone: choosing
 // operations, generating keys and values, reading the clock and recording results.
 import {
   defineDriver,
@@ -10,6 +10,12 @@ import {
 /** The number of batches per event loop turn. It is low enough that timers and messages are still handled promptly. */
 const batchesPerTurn = 512;
 
+/** These operations fail, as in basho_bench's null driver. */
+const failures = new Map([
+  ['an_error', 'went_wrong'],
+  ['another_error', 'bad_things_happened'],
+]);
+
 export const nullDriver = defineDriver({
   name: 'null',
   description: 'succeeds at once; measures the load generator itself',
@@ -18,6 +24,13 @@ export const nullDriver = defineDriver({
 });
 
 function openNullSession(context: TicketedContext): TicketedSession {
+  const resultOf = Int32Array.from(context.operations, ({ name }) => {
+    const code = failures.get(name);
+    return code === undefined
+      ? ticketOk
+      : context.failure(code, true, `the null driver always fails ${name}`);
+  });
+  const results = new Int32Array(context.workers);
   let submitted = new Int32Array(context.workers);
   let completing = new Int32Array(context.workers);
   let submittedCount = 0;
@@ -30,7 +43,7 @@ function openNullSession(context: TicketedContext): TicketedSession {
       [submitted, completing] = [completing, submitted];
       submittedCount = 0;
       context.arrived();
-      for (let i = 0; i < count; i++) context.complete(completing[i]!, ticketOk);
+      for (let i = 0; i < count; i++) context.complete(completing[i]!, results[completing[i]!]!);
       context.settled();
     }
     schedule();
@@ -43,7 +56,8 @@ function openNullSession(context: TicketedContext): TicketedSession {
   }
 
   return {
-    submit(ticket) {
+    submit(ticket, operation) {
+      results[ticket] = resultOf[operation]!;
       submitted[submittedCount++] = ticket;
     },
     flush: schedule,

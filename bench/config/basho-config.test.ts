@@ -106,6 +106,23 @@ describe('a basho_bench configuration', () => {
     });
   });
 
+  test('applies or refuses the keys that say where to write', () => {
+    const text = `{redis_ips, [{127,0,0,2}, "a", {"b", [1, 2]}]}. {redis_port, 7000}. {redis_db, 3}.
+      {driver, basho_bench_driver_redis}.`;
+    expect(readBashoConfig(text, [7, 8, 9])).toMatchObject({
+      config: { endpoints: ['127.0.0.2:7000', 'a:7000', 'b:1', 'b:2'] },
+      notes: [],
+      problems: [{ path: 'redis_db' }],
+    });
+  });
+
+  test('says how to pass a key to a custom driver', () => {
+    const [problem] = readBashoConfig('{shard_count, 4}.', [7, 8, 9]).problems;
+    expect(planOf(problem!.message.split('write ')[1]!.replace('...', '4')).driverOptions).toEqual({
+      shard_count: 4,
+    });
+  });
+
   test('reports all errors at once', () => {
     const text = `{duratoin, 5}.\n{key_generator, {function, m, f, []}}.\n{concurrent, 0}.\nmode.`;
     const { config, problems } = readBashoConfig(text, [7, 8, 9]);

@@ -4,6 +4,7 @@
 
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
+import { bashoAddress } from './basho-address.js';
 import { ErlangSyntaxError, type ErlangTerm, parseErlangTerms, showTerm } from './erlang-terms.js';
 
 interface BashoConfig {
@@ -17,7 +18,13 @@ interface BashoConfig {
 export function readBashoConfig(text: string, nowSeed: [number, number, number]): BashoConfig {
   const result: BashoConfig = { config: { ...bashoDefaults }, notes: [], problems: [] };
   try {
-    for (const { term, line } of parseErlangTerms(text)) readEntry(term, line, nowSeed, result);
+    const entries = [...parseErlangTerms(text)];
+    const values = propertiesOf(entries.map(({ term }) => term));
+    const address = bashoAddress(bashoDrivers[String(values.driver)] ?? String(values.driver), values);
+    for (const { term, line } of entries)
+      if (!address.keys.some((key) => key in propertiesOf([term]))) readEntry(term, line, nowSeed, result);
+    if (address.keys.length > 0) result.config.endpoints = address.endpoints;
+    result.problems.push(...address.problems);
   } catch (error) {
     if (!(error instanceof ErlangSyntaxError)) throw error;
     const { line, column, message } = error;
@@ -51,10 +58,11 @@ function readEntry(
     notes.push(`${key} (line ${line}) has no effect: it configures a basho_bench driver.`);
   } else {
     const known = [...bashoKeysTaken, ...Object.keys(bashoKeysWithout)];
+    const advice = `; if your driver reads it, write {driver_options, [{${key}, ...}]}.`;
     const nearest = nearestName(key, known);
     problems.push({
       path: `line ${line}`,
-      message: `unknown key "${key}"${suggestion(key, known)}`,
+      message: `unknown key "${key}"${nearest === undefined ? advice : suggestion(key, known)}`,
       found: key,
       expected: 'a key of basho_bench',
       ...(nearest === undefined ? {} : { nearest }),
@@ -78,6 +86,8 @@ function readTaken(
     });
   } else if (key === 'key_generator' || key === 'value_generator') config[key] = generatorOf(value);
   else if (key === 'driver' || key === 'driver_module') config.driver = driverOf(value);
+  else if (key === 'driver_options' && value.kind === 'list' && value.items.every(isProperty))
+    config.driverOptions = propertiesOf(value.items);
   else if (key === 'rng_seed' && value.kind === 'atom' && value.name === 'now') {
     config[key] = nowSeed;
     notes.push(`rng_seed now: ${nowSeed.join(',')} this time.`);
@@ -86,6 +96,14 @@ function readTaken(
     config[key] = plain(value);
   } else if (key === 'operations' && value.kind === 'list') config[key] = value.items.map(operationOf);
   else config[key] = plain(value);
+}
+
+function isProperty(term: ErlangTerm): boolean {
+  return term.kind === 'tuple' && term.items.length === 2 && term.items[0]!.kind === 'atom';
+}
+
+function propertiesOf(terms: readonly ErlangTerm[]): Record<string, unknown> {
+  return Object.fromEntries(terms.filter(isProperty).map((term) => plain(term) as [string, unknown]));
 }
 
 function callsErlang(key: string, value: ErlangTerm): boolean {
@@ -157,6 +175,8 @@ const bashoKeysTaken: readonly string[] = [
   'driver_module',
   'random_algorithm',
   'random_seed',
+  // This one is rkv's own.
+  'driver_options',
 ];
 
 /** These keys have no effect in rkv. Each maps to the reason or an alternative. */

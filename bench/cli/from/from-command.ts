@@ -18,6 +18,7 @@ import {
 } from '../../config/flags.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
+import { parseStoreUrl } from '../../config/store-url.js';
 import { testSeriesOf } from '../../experiments/redis-benchmark-suite.js';
 import { checkLoad } from '../../run/check-run.js';
 import { prepareRun } from '../../run/prepare-run.js';
@@ -129,6 +130,7 @@ function toolHelp(name: string, { flags, example }: Tool): string {
 export function withFlags(config: BenchConfigInput, flags: BenchFlags): BenchConfigInput {
   const { config: own, problems } = readFlags(flags);
   if (problems.length > 0) throw new ConfigurationError(problems);
+  checkDatabaseIsKept(config, flags);
   const names: readonly string[] = settingFlags;
   const settingOfKey = (key: string): string =>
     names.includes(key) ? settingOf(key as (typeof settingFlags)[number]) : key;
@@ -136,6 +138,18 @@ export function withFlags(config: BenchConfigInput, flags: BenchFlags): BenchCon
   if (overridesLength(own)) replaced.add('duration').add('maxOperations');
   const left = Object.entries(config).filter(([key]) => !replaced.has(settingOfKey(key)));
   return { ...Object.fromEntries(left), ...own };
+}
+
+/** The tool's database is part of its endpoint, so another address would silently lead to the default database. */
+function checkDatabaseIsKept({ endpoints }: BenchConfigInput, { endpoint }: BenchFlags): void {
+  const databaseOf = (given: unknown): unknown => {
+    const address = parseStoreUrl(String(given).split(',')[0]!);
+    return typeof address === 'string' ? undefined : address.settings.database;
+  };
+  const database = databaseOf(endpoints);
+  if (!database || endpoint === undefined || databaseOf(endpoint) !== undefined) return;
+  const message = `would replace the tool's database ${database} with the default one; give a URL that names the database`;
+  throw new ConfigurationError([{ path: '--endpoint', message }]);
 }
 
 /** Throws a ConfigurationError if the tool is unknown. */

@@ -119,7 +119,8 @@ function translateFor(words: readonly string[], overrides: BenchConfigInput, sha
   const driver = driverOf(given);
   const { endpoint, secrets, ...access } = redisAccess(given, {
     tool: 'memtier_benchmark',
-    host: given.text('host') ?? 'localhost',
+    host: given.text('host'),
+    passwordVariable: driver === 'memcached' ? 'RKV_PASSWORD' : 'REDISCLI_AUTH',
     socket: given.text('socket'),
     database: given.text('database'),
     serverName: given.text('sni'),

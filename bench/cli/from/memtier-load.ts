@@ -1,5 +1,6 @@
 // Translates the requests of memtier_benchmark: their mix and count, their keys and their values.
 
+import { memcachedDriver } from '../../../drivers/memcached/memcached.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { describeSpec, type GeneratorSpec } from '../../workload/generators/index.js';
 import { literalBytes, literalText, splitQuoted } from './command-text.js';
@@ -236,6 +237,8 @@ function commandsOf(given: Given): Request[] {
     ['pattern', '--command-key-pattern'],
   ] as const)
     if (given.has(name)) given.refuse(name, `does not apply to --command; use ${instead}`);
+  if (given.has('expiry'))
+    given.notes.push('--expiry-range is ignored: write the expiry into the --command.');
   const ratios = given.afterEach('command', 'commandRatio');
   const patterns = given.afterEach('command', 'commandPattern');
   const uses = new Map<string, number>();
@@ -256,7 +259,15 @@ function setOf(given: Given): { operation: 'put' } | { command: string } {
   const range = rangeOf(given, 'expiry', 'seconds');
   if (range === undefined) return { operation: 'put' };
   const seconds = `{int:${range.join(':')}}`;
-  if (given.text('protocol') === 'memcache_text') return { command: `set {key} 0 ${seconds} {value}` };
+  if (given.text('protocol') === 'memcache_text') {
+    const secondsMax = memcachedDriver.ttlLimits!.maxMs! / 1000;
+    if (range[1] > secondsMax && range[0] < Date.now() / 1000)
+      given.refuse(
+        'expiry',
+        `memcached reads more than 30 days as a date, and drops such an item at once; use at most ${secondsMax}`,
+      );
+    return { command: `set {key} 0 ${seconds} {value}` };
+  }
   if (range[0] === 0) given.refuse('expiry', 'SETEX rejects an expiry of 0; start the range at 1');
   return { command: `SETEX {key} ${seconds} {value}` };
 }

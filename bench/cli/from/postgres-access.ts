@@ -19,9 +19,12 @@ type PostgresAccess = Pick<BenchConfigInput, 'endpoints' | 'user' | 'tls'> & {
 };
 
 export function postgresAccess(given: Given): PostgresAccess {
-  const { PGHOST = '127.0.0.1', PGPORT, PGDATABASE = '' } = process.env;
+  const { PGHOST = '127.0.0.1', PGHOSTADDR, PGPORT, PGSERVICE, PGDATABASE = '' } = process.env;
   const {
-    hostaddr,
+    hostaddr = PGHOSTADDR || undefined,
+    service = PGSERVICE || undefined,
+    target_session_attrs,
+    channel_binding,
     host = given.text('host') ?? PGHOST,
     port = String(given.number('port', Number(PGPORT) || 5432)),
     user = given.text('user'),
@@ -36,8 +39,11 @@ export function postgresAccess(given: Given): PostgresAccess {
   } = parametersOf(given);
   if (host.includes(',') || !/^\d+$/.test(port))
     given.refuse('database', 'rkv needs one host and a numeric port; give the primary server');
-  if (others.service !== undefined)
-    given.refuse('database', 'rkv does not read service files; give host, port and dbname');
+  if (service !== undefined)
+    given.refuse(
+      'database',
+      'rkv does not read service files; give host, port and dbname instead of service or PGSERVICE',
+    );
   for (const name of Object.keys(others))
     given.notes.push(`${name} is ignored: rkv does not support this connection parameter.`);
   if (dbname === '')
@@ -47,7 +53,12 @@ export function postgresAccess(given: Given): PostgresAccess {
   if (password !== undefined) given.notes.push(passwordNote('PGPASSWORD'));
   const files = Object.entries({ ca, cert, key }).filter(([, file]) => file !== undefined);
   return {
-    endpoints: [addressOf({ host: hostaddr ?? host, port, dbname }, { sslmode, options })],
+    endpoints: [
+      addressOf(
+        { host: hostaddr ?? host, port, dbname },
+        { sslmode, options, target_session_attrs, channel_binding },
+      ),
+    ],
     ...(user === undefined ? {} : { user }),
     ...(files.length === 0 ? {} : { tls: Object.fromEntries(files) }),
     secrets: password === undefined ? {} : { PGPASSWORD: password },

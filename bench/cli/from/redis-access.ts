@@ -33,7 +33,8 @@ export const redisAccessFlags = {
 
 interface RedisPlace {
   tool: 'redis-benchmark' | 'memtier_benchmark';
-  host: string;
+  host: string | undefined;
+  passwordVariable?: string;
   socket: string | undefined;
   database: string | undefined;
   serverName: string | undefined;
@@ -46,10 +47,9 @@ interface RedisAccess {
   secrets: Record<string, string>;
 }
 
-export function redisAccess(
-  given: GivenFlags<typeof redisAccessFlags>,
-  { tool, host, socket, database, serverName }: RedisPlace,
-): RedisAccess {
+export function redisAccess(given: GivenFlags<typeof redisAccessFlags>, place: RedisPlace): RedisAccess {
+  const { tool, socket, database, serverName, passwordVariable = 'REDISCLI_AUTH' } = place;
+  const host = place.host ?? (tool === 'redis-benchmark' ? '127.0.0.1' : 'localhost');
   const uri = given.text('uri');
   const port = given.number('port', 6379);
   const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
@@ -73,12 +73,12 @@ export function redisAccess(
   };
   const some = Object.fromEntries(Object.entries(files).filter(([, value]) => value !== undefined));
   const isSecure = given.has('tls') || Object.keys(some).length > 0;
-  if (password !== undefined) given.notes.push(passwordNote('REDISCLI_AUTH'));
+  if (password !== undefined) given.notes.push(passwordNote(passwordVariable));
   return {
-    endpoint: uri === undefined ? named : endpointOf(given, uri, database),
+    endpoint: uri === undefined ? named : endpointOf(given, uri, place),
     ...(user === undefined ? {} : { user }),
     ...(isSecure ? { tls: Object.keys(some).length > 0 ? some : true } : {}),
-    secrets: password === undefined ? {} : { REDISCLI_AUTH: password },
+    secrets: password === undefined ? {} : { [passwordVariable]: password },
   };
 }
 
@@ -102,10 +102,19 @@ function credentialsOf(given: GivenFlags<typeof redisAccessFlags>, tool: RedisPl
 function endpointOf(
   given: GivenFlags<typeof redisAccessFlags>,
   uri: string,
-  database: string | undefined,
+  { host, socket, database }: RedisPlace,
 ): string {
   const address = parseStoreUrl(uri);
   if (typeof address === 'string') given.refuse('uri', address);
+  else if (
+    socket !== undefined ||
+    (host ?? address.host) !== address.host ||
+    given.number('port', address.port) !== address.port
+  )
+    given.refuse(
+      'uri',
+      'names another server than the flags for the host, port or socket; give only one address',
+    );
   const plain = withoutCredentials(uri);
   return database === undefined
     ? plain

@@ -3,11 +3,19 @@
 
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import type { BenchConfigInput } from '../../config/schema.js';
-import { redisTestsOf } from '../../config/workloads-redis-benchmark.js';
+import { redisTestConfig, redisTestsOf } from '../../config/workloads-redis-benchmark.js';
 import { redisAccess, redisAccessFlags } from './redis-access.js';
 import { commandsOf } from './redis-benchmark-command.js';
 import { bare, GivenFlags, valued } from './tool-flags.js';
-import { pipelined, seedAdvice, settings, type Tool, type Translate } from './translation.js';
+import {
+  overridesLength,
+  pipelined,
+  seedAdvice,
+  settings,
+  sharedSequence,
+  type Tool,
+  type Translate,
+} from './translation.js';
 
 const ofFunctions = ['function_load', 'fcall'];
 const noFunctions =
@@ -57,11 +65,7 @@ const flags = {
     refused:
       'rkv does not enable client tracking, which adds server load; remove the flag from both tools to compare them',
   },
-  sequential: {
-    names: ['--sequential'],
-    refused:
-      'rkv workers do not share a counter; to write each key once, replace the flag with -- --preload, or use rkv bench run --key-generator partitioned_sequential_int:N',
-  },
+  sequential: bare('--sequential'),
   functions: { names: ['--num-functions', '--num-keys-in-fcall'], takes: 'value', refused: noFunctions },
   multipath: {
     names: ['--mptcp'],
@@ -73,11 +77,11 @@ const flags = {
 
 type Given = GivenFlags<typeof flags>;
 
-const translate: Translate = (words) => {
+const translate: Translate = (words, overrides = {}) => {
   const given = new GivenFlags(flags, words, { tool: 'redis-benchmark', style: 'exact' });
   const { endpoint, secrets, ...access } = redisAccess(given, {
     tool: 'redis-benchmark',
-    host: given.text('host') ?? '127.0.0.1',
+    host: given.text('host'),
     socket: given.text('socket'),
     database: given.text('database'),
     serverName: given.text('sni'),
@@ -118,9 +122,30 @@ const translate: Translate = (words) => {
     driverOptions: readsFromReplicas(given) ? { readFrom: 'replicas' } : undefined,
     ...load,
   });
+  const ordered = given.has('sequential') && keys > 1 ? inSequence(given, config, overrides) : config;
   given.check();
-  return { config, notes: given.notes, secrets };
+  return { config: ordered, notes: given.notes, secrets };
 };
+
+/** Each worker stops at the end of its share. With a common limit, a slow worker would leave some of its keys out. */
+function inSequence(
+  given: Given,
+  { workload = '', maxOperations, ...config }: BenchConfigInput,
+  overrides: BenchConfigInput,
+): BenchConfigInput {
+  const [chosen, ...others] = redisTestsOf(workload) ?? [];
+  if (chosen === undefined || others.length > 0 || !['set', 'get', 'incr'].includes(chosen.test.name)) {
+    given.refuse('sequential', 'rkv supports it for one test at a time; use -t set, -t get or -t incr');
+    return config;
+  }
+  const [operation] = redisTestConfig(chosen).operations as [{ name: string; keyGenerator: unknown[] }];
+  const numbers = sharedSequence(0, chosen.keys, overridesLength(overrides) ? 0 : maxOperations);
+  return {
+    ...config,
+    duration: config.duration ?? 'infinity',
+    operations: [{ ...operation, keyGenerator: operation.keyGenerator.with(-1, numbers) }],
+  };
+}
 
 export const redisBenchmarkTool: Tool = { flags, example: '-t set,get -n 100000 -r 10000', translate };
 

@@ -8,6 +8,8 @@ import type { Driver } from '../../config/driver.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { workloadConfig } from '../../config/workloads.js';
 import { redisTestsOf } from '../../config/workloads-redis-benchmark.js';
+import { runBench } from '../../index.js';
+import { withFolder } from '../../testing/run-rkv.js';
 import { configurationText } from './configuration-text.js';
 import { findTool, withFlags } from './from-command.js';
 
@@ -209,6 +211,19 @@ test.each([
     'pgbench -S options=-csearch_path=a',
     { endpoints: ['postgres://127.0.0.1:5432/?options=-csearch_path%3Da'] },
   ],
+  [
+    'ycsb load redis -p redis.db=3 -p table=t -p redis.pool_size=2',
+    { endpoints: ['redis://127.0.0.1:6379/3'], keyPrefix: 't/' },
+  ],
+  ['ycsb load redis -p redis.addr=127.0.0.1:1;[::1]:2', { endpoints: ['127.0.0.1:1', '[::1]:2'] }],
+  [
+    'ycsb load redis -p redis.network=unix -p redis.addr=/a.sock -p redis.db=1',
+    { endpoints: ['unix:/a.sock?db=1'] },
+  ],
+  [
+    'ycsb load redis -p insertstart=900',
+    { keyGenerator: ['ycsb_key', ['partitioned_sequential_int', 900, 100]] },
+  ],
   ['ycsb run redis -P workloada -p redis.host=::1', { endpoints: ['[::1]:6379'] }],
   [
     'valkey-benchmark -n 101 -r 9 -- multi ; 2 incr __rand_1st__ ; exec',
@@ -284,7 +299,7 @@ test.each([
   ['valkey-benchmark -n 5 --duration 5', '-n: cannot be combined with --duration'],
   ['valkey-benchmark --warmup 5', '--warmup: a warm-up would use up the requests'],
   ['valkey-benchmark --rfr all', 'use no or yes, not "all"'],
-  ['valkey-benchmark -r 9 --sequential', '--sequential: rkv workers do not share a counter'],
+  ['valkey-benchmark -r 9 --sequential', '--sequential: rkv supports it for one test'],
   ['valkey-benchmark -t set,fcall', '-t: rkv has no function tests'],
   ['valkey-benchmark get a ;', 'the sequence has an empty command'],
   ['valkey-benchmark 99999999999 get a', 'at most 1000 commands'],
@@ -307,7 +322,14 @@ test.each([
   ['pgbench -b tpc-b', 'pgbench has no script "tpc-b"; it has tpcb-like'],
   ['ycsb run cassandra-cql -P workloada', 'not cassandra-cql'],
   ['ycsb run redis -P workloadz', 'there is no file "workloadz"'],
-  ['ycsb run redis -P workloada -p requestdistribution=sequential', 'use uniform, zipfian, latest'],
+  ['ycsb run redis -P workloada -p requestdistribution=normal', 'use uniform, sequential, zipfian'],
+  ['ycsb run redis -P workloada -p insertstart=5', 'zipfian keys start at record 0'],
+  ['ycsb load redis -p redis.database=3', 'may say where'],
+  ['ycsb load redis -p redis.prot=7000', 'did you mean redis.port?'],
+  ['ycsb load redis -p keyprefix=test', '--key-prefix'],
+  ['ycsb load jdbc -p table=mine', '?table=NAME'],
+  ['redis-benchmark -u redis://127.0.0.1 -p 7000', 'give only one address'],
+  ['memtier_benchmark -P memcache_text --expiry-range 1-2592001', '30 days'],
 ])('%s is rejected with what to do', async (line, message) => {
   await expect(translated(line)).rejects.toThrow(message);
 });
@@ -356,4 +378,28 @@ test('rkv flags override the tool’s', async () => {
     duration: '5s',
     rate: 100,
   });
+});
+
+test('another endpoint must not drop the database of the tool', async () => {
+  const { config } = await translated('redis-benchmark --dbnum 3 -t set');
+  expect(() => withFlags(config, { endpoint: ['127.0.0.1:7000'] })).toThrow('database 3');
+  expect(() => withFlags(config, { endpoint: ['redis://127.0.0.1:7000/0'] })).not.toThrow();
+});
+
+test('--sequential writes every key once, however fast each worker is', { tags: 'slow' }, async () => {
+  const keys: string[] = [];
+  const driver: Driver = {
+    name: 'list',
+    open: () => ({
+      run(_, drawKey) {
+        keys.push(String(drawKey()));
+        return { kind: 'ok' };
+      },
+    }),
+  };
+  const { config } = await translated('valkey-benchmark --sequential -r 100 -n 100 -c 7 -t set');
+  await withFolder((testDir) => runBench({ ...config, driver, endpoints: [], testDir }));
+  expect(keys.sort()).toEqual(
+    Array.from({ length: 100 }, (_, key) => `key:${String(key).padStart(12, '0')}`),
+  );
 });

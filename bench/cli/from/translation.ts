@@ -65,6 +65,14 @@ export function pipelined(
   };
 }
 
+/**
+ * Models a counter that all clients share and that wraps around after `count` keys. The workers take turns, and stop
+ * after `requests` in all, unless that is 0.
+ */
+export function sharedSequence(first: number, count: number, requests = 0): readonly unknown[] {
+  return ['memtier_int', 'S', first, first + count - 1, 1, requests];
+}
+
 export function passwordNote(variable: string): string {
   return `The configuration omits the password; set ${variable} to run it later.`;
 }

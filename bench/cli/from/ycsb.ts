@@ -9,11 +9,10 @@ import { ConfigurationError, type ConfigurationProblem } from '../../../platform
 import { decodeText } from '../../../platform/decode-text.js';
 import { nearestName } from '../../../platform/nearest-name.js';
 import { readNumber } from '../../../platform/numbers.js';
-import { formatEndpoint } from '../../../results/text/formats.js';
 import type { BenchConfigInput } from '../../config/schema.js';
-import { parseStoreUrl } from '../../config/store-url.js';
 import { GivenFlags, valued } from './tool-flags.js';
-import { settings, type Tool, type Translate, withoutCredentials } from './translation.js';
+import { settings, sharedSequence, type Tool, type Translate } from './translation.js';
+import { namesPlace, storeOf } from './ycsb-bindings.js';
 
 const flags = {
   files: valued('-P', '--property_file'),
@@ -68,7 +67,7 @@ const translate: Translate = async (words) => {
   const workload = new CoreWorkload(written, given.notes);
   const store = storeOf(binding, workload);
   const config = settings({ ...store.config, ...(phase === 'load' ? workload.load() : workload.run()) });
-  workload.check();
+  workload.check(binding);
   return { config, notes: given.notes, secrets: store.secrets };
 };
 
@@ -133,17 +132,25 @@ class CoreWorkload {
   }
 
   refuse(name: string, message: string): void {
-    this.#problems.push({ path: name, message });
+    if (!this.#problems.some(({ path }) => path === name)) this.#problems.push({ path: name, message });
   }
 
-  /** Warns about unknown properties, then throws if any problem was recorded. */
-  check(): void {
+  /** Reports or refuses unknown properties, then throws if any problem was recorded. */
+  check(binding: string): void {
     for (const name of this.#written.keys()) {
       if (this.#read.has(name) || withoutEffect.test(name) || ofOtherSettings.test(name)) continue;
       const nearest = nearestName(name, [...this.#read]);
-      this.notes.push(
-        `${name} is ignored: rkv does not know this property${nearest === undefined ? '.' : `; did you mean ${nearest}?`}`,
-      );
+      const hint = nearest && `; did you mean ${nearest}?`;
+      // A misspelled address is as dangerous as an unknown one. The binding's name alone makes any two look alike.
+      const [, meant = ''] = nearest?.split('.') ?? [];
+      const isTypo =
+        namesPlace(binding, nearest ?? '') && nearestName(name.split('.').at(-1)!, [meant]) !== undefined;
+      if (isTypo || namesPlace(binding, name))
+        this.refuse(
+          name,
+          `rkv does not know this property, which may say where to connect or write${isTypo ? hint : '; remove it, and add -- --endpoint URL'}`,
+        );
+      else this.notes.push(`${name} is ignored: rkv does not know this property${hint ?? '.'}`);
     }
     if (this.#problems.length > 0) throw new ConfigurationError(this.#problems);
   }
@@ -155,7 +162,7 @@ class CoreWorkload {
     return settings({
       ...this.#common(),
       operations: [{ name: 'insert', operation: 'put' }],
-      keyGenerator: this.#named(['partitioned_sequential_int', 0, records]),
+      keyGenerator: this.#named(['partitioned_sequential_int', this.#first, records]),
       duration: seconds === 0 ? 'infinity' : `${seconds}s`,
     });
   }
@@ -164,7 +171,8 @@ class CoreWorkload {
     const records = this.#records();
     const operations = this.number('operationcount', 0);
     const seconds = this.number('maxexecutiontime', 0);
-    const loaded = Math.min(records, this.number('insertcount', records));
+    const loaded = Math.min(this.#fromFirst(records), this.number('insertcount', records));
+    const preloaded = this.#first === 0 ? records : loaded;
     this.notes.push(
       'rkv stores a record as one value, so it loads the records first, and reads and updates whole records. YCSB stores separate fields and updates one of them by default.',
     );
@@ -176,10 +184,20 @@ class CoreWorkload {
       ...this.#common(),
       operations: this.#operations(records),
       keyGenerator: this.#named(this.#requested(records, loaded, operations)),
-      preload: { keyGenerator: this.#named(['partitioned_sequential_int', 0, records]) },
+      preload: { keyGenerator: this.#named(['partitioned_sequential_int', this.#first, preloaded]) },
       maxOperations: operations === 0 ? undefined : operations,
       duration: seconds === 0 ? undefined : `${seconds}s`,
     });
+  }
+
+  get #first(): number {
+    return this.number('insertstart', 0);
+  }
+
+  #fromFirst(records: number): number {
+    if (records > 0 && this.#first >= records)
+      this.refuse('insertstart', `must be below recordcount, which is ${records}`);
+    return records - this.#first;
   }
 
   #records(): number {
@@ -192,14 +210,12 @@ class CoreWorkload {
   }
 
   #loadedRecords(): number {
-    if (!this.#written.has('insertcount')) return this.#records();
+    if (!this.#written.has('insertcount')) return this.#fromFirst(this.#records());
     this.text('recordcount', '');
     return this.number('insertcount', 0);
   }
 
   #common(): BenchConfigInput {
-    if (this.number('insertstart', 0) > 0)
-      this.refuse('insertstart', 'rkv starts at record 0; remove the property and set recordcount');
     const target = this.number('target', 0);
     if (target > 0)
       this.notes.push(
@@ -249,9 +265,16 @@ class CoreWorkload {
 
   #requested(records: number, loaded: number, operations: number): Numbers {
     const distribution = this.text('requestdistribution', 'uniform');
+    if (this.#first > 0 && distribution !== 'uniform' && distribution !== 'sequential')
+      this.refuse(
+        'insertstart',
+        `rkv's ${distribution} keys start at record 0; remove the property, or use uniform or sequential`,
+      );
     switch (distribution) {
       case 'uniform':
-        return ['uniform_int', 0, loaded];
+        return ['uniform_int', this.#first, loaded];
+      case 'sequential':
+        return sharedSequence(this.#first, loaded);
       case 'zipfian': {
         const inserts = Math.ceil(operations * this.number('insertproportion', 0) * 2);
         return inserts > 0 && loaded === records
@@ -277,7 +300,7 @@ class CoreWorkload {
       default:
         this.refuse(
           'requestdistribution',
-          `rkv does not support "${distribution}"; use uniform, zipfian, latest, exponential or hotspot`,
+          `rkv does not support "${distribution}"; use uniform, sequential, zipfian, latest, exponential or hotspot`,
         );
         return ['uniform_int', 0, records];
     }
@@ -286,71 +309,26 @@ class CoreWorkload {
   /** Names records as YCSB does, by the hash of their number or by the number itself. */
   #named(numbers: Numbers): Numbers {
     const digits = this.number('zeropadding', 1);
+    const prefix = this.text('keyprefix', 'user').replaceAll('~', '~~');
     if (this.text('insertorder', 'hashed') === 'hashed') {
+      if (prefix !== 'user')
+        this.refuse(
+          'keyprefix',
+          'hashed keys start with "user" in rkv; remove the property, and add -- --key-prefix PREFIX',
+        );
       const note = 'zeropadding is ignored: rkv does not pad hashed keys, so some are shorter than in YCSB.';
       // Nearly all hashes have more than 12 digits, so padding to 12 digits or fewer needs no warning.
       if (digits > 12 && !this.notes.includes(note)) this.notes.push(note);
       return ['ycsb_key', numbers];
     }
-    return ['to_binstr', digits > 1 ? `user~${digits}..0b` : 'user~b', numbers];
+    return ['to_binstr', digits > 1 ? `${prefix}~${digits}..0b` : `${prefix}~b`, numbers];
   }
 }
 
 /** These properties concern YCSB's report, its client, or separate fields, which rkv stores as one value. */
 const withoutEffect =
-  /^(?:measurement|histogram|hdrhistogram|status|exporter|exportfile|db$|table$|readallfields|writeallfields|fieldnameprefix|dotransactions|dropdata|silence|verbose|outputstyle|mysql\.|redis\.timeout)/;
+  /^(?:measurement|histogram|hdrhistogram|status|exporter|exportfile|db$|table$|readallfields|writeallfields|fieldnameprefix|dotransactions|silence|verbose|outputstyle|mysql\.)/;
 
 /** These core properties apply only to the run phase or to certain distributions. */
 const ofOtherSettings =
   /^(?:operationcount|(?:read|update|insert|scan|readmodifywrite)proportion|(?:request|scanlength)distribution|(?:min|max)scanlength|hotspot(?:data|opn)fraction|exponential\.(?:percentile|frac)|zeropadding)$/;
-
-interface Store {
-  config: BenchConfigInput;
-  secrets: Readonly<Record<string, string>>;
-}
-
-const bindings: Readonly<Record<string, (workload: CoreWorkload) => Store>> = {
-  redis(workload) {
-    const host = workload.text('redis.host', workload.text('redis.addr', '127.0.0.1').replace(/:\d+$/, ''));
-    const [, inAddress = '6379'] = /:(\d+)$/.exec(workload.text('redis.addr', '')) ?? [];
-    const port = workload.number('redis.port', Number(inAddress));
-    const password = workload.text('redis.password', '');
-    workload.text('redis.cluster', 'false');
-    return {
-      config: { driver: 'redis', endpoints: [formatEndpoint({ host, port })] },
-      secrets: password === '' ? {} : { REDISCLI_AUTH: password },
-    };
-  },
-  memcached: (workload) => ({
-    config: {
-      driver: 'memcached',
-      endpoints: workload
-        .text('memcached.hosts', '127.0.0.1')
-        .split(',')
-        .map((host) => (/:\d+$/.test(host) ? host : `${host}:11211`)),
-    },
-    secrets: {},
-  }),
-  jdbc(workload) {
-    const url = workload.text('db.url', 'jdbc:postgresql://127.0.0.1:5432/postgres').replace(/^jdbc:/, '');
-    const address = parseStoreUrl(url);
-    if (typeof address === 'string') workload.refuse('db.url', address);
-    const inUrl: { user?: string; password?: string } = typeof address === 'string' ? {} : address.settings;
-    const user = workload.text('db.user', inUrl.user ?? '');
-    const password = workload.text('db.passwd', inUrl.password ?? '');
-    workload.text('db.driver', '');
-    return {
-      config: { endpoints: [withoutCredentials(url)], ...(user === '' ? {} : { user }) },
-      secrets: password === '' ? {} : { PGPASSWORD: password, MYSQL_PWD: password },
-    };
-  },
-  basic: () => ({ config: { driver: 'null' }, secrets: {} }),
-};
-
-function storeOf(binding: string, workload: CoreWorkload): Store {
-  const of = Object.hasOwn(bindings, binding) ? bindings[binding] : undefined;
-  if (of !== undefined) return of(workload);
-  throw new ConfigurationError(
-    `rkv supports the YCSB bindings ${Object.keys(bindings).join(', ')}, not ${binding}; use ycsb run basic, and add -- --driver NAME --endpoint HOST:PORT`,
-  );
-}
