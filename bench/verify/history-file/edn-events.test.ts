@@ -117,3 +117,28 @@ test('answers any text with a verdict or a line number', () => {
   });
   fc.assert(property, seeded);
 });
+
+test('what Clojure prints beyond EDN equals only itself', () => {
+  const forms = ['##Inf', '##-Inf', "#'a.b/c", '#"\\d+\\"]"', '"##Inf"', '" #"', '1'];
+  const values = fc
+    .array(fc.constantFrom(...forms), { maxLength: 3 })
+    .map((all) => `[0 0 0 ${all.join(' ')}]`);
+  const passes = (a: string, b: string): boolean =>
+    checkOf([...write(a), ...read(b)].join('\n')).outcome === 'passed';
+  fc.assert(fc.property(values, values, (a, b) => passes(a, a) && passes(a, b) === (a === b)));
+});
+
+test.each([
+  [4, 'versions were not checked'],
+  [3, 'explains the read of 3'],
+])('checks the values of a versioned register that reads %d', (seen, reason) => {
+  const events = [
+    event('invoke', 'write', '[0 [nil 3]]'),
+    event('ok', 'write', '[0 [1 3]]'),
+    event('invoke', 'cas', '[0 [nil [3 4]]]'),
+    event('ok', 'cas', '[0 [2 [3 4]]]'),
+    event('invoke', 'read', '[0 [nil nil]]'),
+    event('ok', 'read', `[0 [2 ${seen}]]`),
+  ];
+  expect(checkOf(events.join('\n')).reason).toContain(reason);
+});

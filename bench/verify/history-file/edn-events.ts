@@ -99,7 +99,7 @@ export class EdnEvents {
     let fields: Fields | undefined;
     try {
       // The marker #_ discards the element after it.
-      if (!text.startsWith('#_')) fields = fieldsOf(parseEDNString(text) as EDNVal);
+      if (!text.startsWith('#_')) fields = fieldsOf(parseEDNString(withoutClojureForms(text)) as EDNVal);
     } catch (error) {
       this.#reject(`this event is not valid EDN (${oneLine(reasonOf(error), 80)})`);
     }
@@ -116,6 +116,17 @@ export class EdnEvents {
   #reject(problem: string): never {
     return this.#sink.reject(problem, this.#eventLine || this.#line);
   }
+}
+
+/** Matches a regular expression, `##Inf` or a var, and also the strings, characters and comments that could hide one. */
+const clojureForm = /#?"(?:[^"\\]|\\.)*"|\\.|;[^\r\n]*|(?<=[\s,()[\]{}])#[#'][^\s,()[\]{}";]+/gs;
+
+/** Clojure prints some values that are not EDN. Each becomes a tagged string, so that equal ones stay equal. */
+function withoutClojureForms(text: string): string {
+  if (!/#["#']/.test(text)) return text;
+  return text.replace(clojureForm, (form) =>
+    form.startsWith('#') ? `#clojure ${JSON.stringify(form)}` : form,
+  );
 }
 
 function fieldsOf(event: EDNVal): Fields {

@@ -33,6 +33,8 @@ export interface ParsedHistory {
   readonly violation: string | undefined;
   /** The largest step back of `time`, in the file's unit. */
   readonly disorder: number;
+  /** Set if the values had versions, which were dropped. */
+  readonly hasVersions?: true;
 }
 
 interface Invocation extends Omit<RegisterOperation<Token>, 'return'> {
@@ -93,6 +95,7 @@ export class HistoryParser {
       keys: this.#keys,
       incomplete,
       violation,
+      ...(this.#pairs.hasVersions && { hasVersions: true }),
       disorder: back === undefined ? 0 : back.from - back.to,
     };
   }

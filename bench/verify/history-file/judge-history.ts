@@ -17,7 +17,7 @@ export interface JudgedHistory {
 }
 
 export function judgeHistory(
-  { keys, incomplete, violation, disorder }: ParsedHistory,
+  { keys, incomplete, violation, disorder, hasVersions }: ParsedHistory,
   stepsMax = searchStepsMax,
 ): JudgedHistory {
   const invalid: { key: Token; operation: RegisterOperation<Token> }[] = [];
@@ -69,7 +69,7 @@ export function judgeHistory(
   if (!hasReadValue) return result('inconclusive', 'no read returned a value that was written');
   return result(
     'passed',
-    `found a valid order for ${counted(operations, 'operation')} on ${counted(keys.size, 'key')}`,
+    `found a valid order for ${counted(operations, 'operation')} on ${counted(keys.size, 'key')}${hasVersions ? '; their versions were not checked' : ''}`,
   );
 }
 
