@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { quotaCores } from './usable-cores.js';
+import { quotaCores, throttleReader } from './usable-cores.js';
 
 const root = '/sys/fs/cgroup';
 const v1 = { [`${root}/cpu/cpu.cfs_period_us`]: '100000\n' };
@@ -18,4 +18,16 @@ test.each<[string, string | undefined, Record<string, string>, number]>([
   ['cgroup v1 without a limit', '4:cpu:/\n', { ...v1, [`${root}/cpu/cpu.cfs_quota_us`]: '-1\n' }, Infinity],
 ])('reads the CPU quota of %s', (_, cgroup, files, cores) => {
   expect(quotaCores((path) => (path === '/proc/self/cgroup' ? cgroup : files[path]))).toBe(cores);
+});
+
+test.each<[string, Record<string, string>, number | null]>([
+  ['0::/', {}, null],
+  ['0::/pod/app', { [`${root}/pod/cpu.max`]: '1 2', [`${root}/pod/cpu.stat`]: 'throttled_usec 7000' }, 7],
+  [
+    '4:cpu:/a',
+    { ...v1, [`${root}/cpu/cpu.cfs_quota_us`]: '1', [`${root}/cpu/cpu.stat`]: 'throttled_time 7000000' },
+    7,
+  ],
+])('reads the throttled time of the cgroup %s', (cgroup, files, ms) => {
+  expect(throttleReader((path) => (path === '/proc/self/cgroup' ? cgroup : files[path]))()).toBe(ms);
 });

@@ -12,7 +12,30 @@ export function usableCores(): number {
 
 /** Returns the lowest quota of the process's cgroup and its ancestors, or Infinity if there is none. */
 export function quotaCores(read: ReadText): number {
-  let cores = Number.POSITIVE_INFINITY;
+  return Math.min(...limitedGroups(read).map(({ cores }) => cores));
+}
+
+/** Returns a function that reads for how long those quotas have throttled the process, or null if that is unknown. */
+export function throttleReader(read: ReadText = readText): () => number | null {
+  const folders = limitedGroups(read).map(({ folder }) => folder);
+  const readMs = (folder: string): number[] => {
+    const [, unit, count] = /^throttled_(usec|time) (\d+)/m.exec(read(`${folder}/cpu.stat`) ?? '') ?? [];
+    // cgroup v1 counts nanoseconds.
+    return count === undefined ? [] : [Number(count) / (unit === 'usec' ? 1e3 : 1e6)];
+  };
+  const counting = (folders.length > 0 ? folders : ['/sys/fs/cgroup']).filter(
+    (folder) => readMs(folder).length > 0,
+  );
+  return () => (counting.length === 0 ? null : counting.flatMap(readMs).reduce((sum, ms) => sum + ms, 0));
+}
+
+interface LimitedGroup {
+  readonly folder: string;
+  readonly cores: number;
+}
+
+function limitedGroups(read: ReadText): LimitedGroup[] {
+  const groups: LimitedGroup[] = [];
   for (const [, controllers, path] of (read('/proc/self/cgroup') ?? '').matchAll(
     /^\d+:([^:\n]*):(\/.*)$/gm,
   )) {
@@ -29,10 +52,10 @@ export function quotaCores(read: ReadText): number {
         : [read(`${folder}/cpu.cfs_quota_us`), read(`${folder}/cpu.cfs_period_us`)];
       // "max", -1 and a missing file all mean that there is no limit.
       const limit = Number(quotaUs) / Number(periodUs);
-      if (limit > 0) cores = Math.min(cores, limit);
+      if (limit > 0) groups.push({ folder, cores: limit });
     }
   }
-  return cores;
+  return groups;
 }
 
 function readText(path: string): string | undefined {

@@ -2,7 +2,8 @@
 // A second thread notes the time regularly. It does nothing else, so it misses a beat only if the whole process
 // did not run.
 import { once } from 'node:events';
-import { parentPort, Worker, workerData } from 'node:worker_threads';
+import { parentPort, workerData } from 'node:worker_threads';
+import { startThread } from '../../platform/start-thread.js';
 import { type LoadClock, monotonicUs } from './load-loop.js';
 import type { StoppedDuring } from './own-pauses.js';
 
@@ -23,7 +24,7 @@ export interface Heartbeat {
 export async function startHeartbeat(clock: LoadClock): Promise<Heartbeat> {
   const times = new Float64Array(new SharedArrayBuffer(3 * 8));
   times[lastBeat] = Number.POSITIVE_INFINITY;
-  const worker = new Worker(new URL(import.meta.url), {
+  const worker = startThread(new URL(import.meta.url), {
     workerData: { heartbeat: times },
     resourceLimits: { maxYoungGenerationSizeMb: 1 },
   });

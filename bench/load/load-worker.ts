@@ -1,6 +1,7 @@
 // Starts and ends the worker thread for a load. Loading its code takes a while, so a spare thread can be started
 // in advance.
-import { type MessagePort, Worker } from 'node:worker_threads';
+import type { MessagePort, Worker } from 'node:worker_threads';
+import { startThread } from '../../platform/start-thread.js';
 import { thrownAt } from '../../platform/thrown-at.js';
 import { closeMsMax, type FromLoadThread, type LoadPlan, type ToLoadThread } from './load-plan.js';
 import type { TimerLine } from './precise-timer.js';
@@ -93,7 +94,7 @@ export async function dismiss({ port, gone, worker }: RunningLoad): Promise<void
 }
 
 export function startWorker(entry = new URL('./load-thread.js', import.meta.url)): Worker {
-  return new Worker(entry, {
+  return startThread(entry, {
     resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb },
   });
 }

@@ -5,7 +5,8 @@
 //
 // Deadlines are in shared memory, as microseconds of the monotonic clock modulo 2^32. A load thread sets its
 // next two deadlines, so the timer thread usually knows the second one without being notified.
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
+import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
+import { startThread } from '../../platform/start-thread.js';
 import { LatencyHistogram, latencyStatistics } from '../statistics/index.js';
 import type { LoadClock } from './load-loop.js';
 import type { WakeTimer } from './pacer.js';
@@ -181,7 +182,7 @@ class TimerThread {
   open(): TimerLine {
     if (this.#worker === undefined) {
       this.#timer = new Int32Array(new SharedArrayBuffer(8));
-      this.#worker = new Worker(new URL('./timer-thread.js', import.meta.url), {
+      this.#worker = startThread(new URL('./timer-thread.js', import.meta.url), {
         workerData: this.#timer,
         resourceLimits: { maxYoungGenerationSizeMb: 1 },
       });

@@ -1,8 +1,8 @@
 // Gives a started store and the load generator separate cores, so that they do not take CPU time from each
 // other. It needs Linux and taskset. The hardware threads of one core are never split between the store and
 // the generator.
-import { readFileSync } from 'node:fs';
 import { pinProcess } from '../../platform/affinity.js';
+import { readKernelFile } from '../../platform/cpu-times.js';
 
 /** CPU numbers in taskset's list format. */
 export interface Pinning {
@@ -60,22 +60,41 @@ export function pinGenerator(loadThreads: number, split = splitCores): PinnedCor
   return { ...joined.pinning, release };
 }
 
-function allowedCores(): number[][] {
-  const cores = new Map<string, number[]>();
-  try {
-    const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(readFileSync('/proc/self/status', 'latin1'))![1]!;
-    for (const range of list.split(',')) {
-      const [first = 0, last = first] = range.split('-').map(Number);
-      for (let cpu = first; cpu <= last; cpu++) {
-        const core = readFileSync(
-          `/sys/devices/system/cpu/cpu${cpu}/topology/thread_siblings_list`,
-          'latin1',
-        );
-        cores.set(core, [...(cores.get(core) ?? []), cpu]);
-      }
-    }
-  } catch {
-    return [];
+/** The favored cores of an ordinary CPU are a few percent faster than the others. */
+const similarSpeedShare = 0.85;
+
+/**
+ * Returns the cores that this process may use, in the order in which to split them. A hybrid CPU lists its efficiency
+ * cores together, so its cores are dealt out by speed instead, and the store gets the fastest.
+ */
+export function allowedCores(read = readKernelFile): number[][] {
+  const ofCpu = (cpu: number, file: string): string | undefined =>
+    read(`/sys/devices/system/cpu/cpu${cpu}/${file}`);
+  const bySiblings = new Map<string, number[]>();
+  for (const cpu of cpusOf(/^Cpus_allowed_list:\s*(\S+)/m.exec(read('/proc/self/status') ?? '')?.[1])) {
+    const siblings = ofCpu(cpu, 'topology/thread_siblings_list');
+    if (siblings === undefined) return [];
+    bySiblings.set(siblings, [...(bySiblings.get(siblings) ?? []), cpu]);
   }
-  return [...cores.values()];
+  const cores = [...bySiblings.values()];
+  const efficient = cpusOf(read('/sys/devices/cpu_atom/cpus'));
+  // Intel names its efficiency cores, Arm rates each core, and AMD's differ only in their clock rate.
+  const measures: ((cpu: number) => number)[] = [
+    (cpu) => (efficient.includes(cpu) ? 0 : 1),
+    (cpu) => Number(ofCpu(cpu, 'cpu_capacity')),
+    (cpu) => Number(ofCpu(cpu, 'cpufreq/cpuinfo_max_freq')),
+  ];
+  const speeds = measures
+    .map((speedOf) => cores.map(([cpu]) => speedOf(cpu!)))
+    .find((all) => Math.min(...all) < similarSpeedShare * Math.max(...all));
+  if (speeds === undefined) return cores;
+  const ranked = [...cores.keys()].sort((a, b) => speeds[b]! - speeds[a]!).map((index) => cores[index]!);
+  return [1, 0].flatMap((side) => ranked.filter((_, rank) => rank % 2 === side));
+}
+
+/** Expands a list such as `0-3,8`. */
+function cpusOf(list = ''): number[] {
+  return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
+    Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index),
+  );
 }

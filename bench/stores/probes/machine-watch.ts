@@ -3,6 +3,7 @@
 // speed of a fixed calculation. A sample takes well under a millisecond, and there is about one per second.
 import { type CpuTimes, readCpuTimes, readKernelFile } from '../../../platform/cpu-times.js';
 import { SlicedWork, type Steps } from '../../../platform/sliced-work.js';
+import { throttleReader } from '../../../platform/usable-cores.js';
 import type { MachineLoad } from '../../../results/schema.js';
 import type { Measurement } from '../../../results/tables.js';
 
@@ -38,6 +39,7 @@ export class MachineWatch {
   readonly #work = new SlicedWork({ pauseMs: 6 });
   #readings: MachineReading[] = [];
   #stride = 1;
+  readonly #throttledMs = throttleReader();
   #seen = 0;
   #startedMs = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -80,7 +82,7 @@ export class MachineWatch {
   *#read(): Steps {
     const sums = readSums(performance.now() - this.#startedMs, this.#options.serversCpuMs());
     // The fastest round counts, because interruptions only make a round slower.
-    const reading = { workMs: Number.POSITIVE_INFINITY, ...sums };
+    const reading = { workMs: Number.POSITIVE_INFINITY, throttledMs: this.#throttledMs(), ...sums };
     for (let round = 0; round < workRounds; round++) {
       yield;
       reading.workMs = Math.min(reading.workMs, timeWork());
@@ -163,14 +165,13 @@ function measurementsOf(from: MachineReading, to: MachineReading): Measurement[]
   ];
 }
 
-function readSums(atMs: number, serversCpuMs: number | null): Omit<MachineReading, 'workMs'> {
+function readSums(atMs: number, serversCpuMs: number | null): Omit<MachineReading, 'workMs' | 'throttledMs'> {
   const { user, system } = process.cpuUsage();
   return {
     atMs,
     ...readCpuTimes(),
     ownMs: serversCpuMs === null ? null : serversCpuMs + (user + system) / 1000,
     waitedMs: microseconds(/^some .*total=(\d+)/m, '/proc/pressure/cpu'),
-    throttledMs: microseconds(/^throttled_usec (\d+)/m, '/sys/fs/cgroup/cpu.stat'),
   };
 }
 

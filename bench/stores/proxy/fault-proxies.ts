@@ -2,9 +2,10 @@
 // preload, the final reads and the probes connect directly. A fault fails unless load passed through its proxy,
 // and no load went around the proxies.
 import { once } from 'node:events';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { type Address, firstBypass, newBypassRecord } from '../../../drivers/wire/routes.js';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
+import { startThread } from '../../../platform/start-thread.js';
 import { formatEndpoint } from '../../../results/text/formats.js';
 import type { Undo } from '../../faults/fault-runner.js';
 import { nodeText, type ProxyFault } from '../../faults/planned-fault.js';
@@ -52,7 +53,7 @@ export class FaultProxies {
   static async start(given: readonly Address[], seed: Seed): Promise<FaultProxies> {
     const nodes = given.map(({ host, port }) => ({ host, port }));
     const workerData: ProxyThreadData = { targets: nodes, seed };
-    const worker = new Worker(new URL('./proxy-thread.js', import.meta.url), { workerData });
+    const worker = startThread(new URL('./proxy-thread.js', import.meta.url), { workerData });
     const [{ addresses }] = (await once(worker, 'message').catch((cause: unknown) => {
       throw new RkvError(`cannot start the proxy for delay and reset faults: ${reasonOf(cause)}`, { cause });
     })) as [Extract<FromProxyThread, { kind: 'ready' }>];
