@@ -20,8 +20,9 @@ export async function checkLaunch(
   {
     store,
     faults,
+    driverOptions,
     cluster: bundled,
-  }: Pick<BenchPlan, 'store' | 'faults'> & Partial<Pick<BenchPlan, 'cluster'>>,
+  }: Pick<BenchPlan, 'store' | 'faults'> & Partial<Pick<BenchPlan, 'cluster' | 'driverOptions'>>,
   platform = process.platform,
 ): Promise<LaunchCheck> {
   const refused = (path: string, messages: readonly string[]): LaunchCheck => ({
@@ -36,9 +37,10 @@ export async function checkLaunch(
   const messages = launch.cluster === undefined ? [] : clusterArgumentProblems(launch, cluster);
   if (messages.length > 0) return refused('store', messages);
   try {
-    const { overridden = [], hiddenVariables = [] } = isolate?.(launch.args, process.env) ?? {};
+    const { overridden = [], hiddenVariables = [] } =
+      isolate?.(launch.args, process.env, { nodes: launch.cluster?.nodes, driverOptions }) ?? {};
     const names = [...new Set([...overridden, ...hiddenVariables])].join(', ');
-    const note = `To keep ${label} in its own folder and on its own ports, rkv overrides: ${names}.`;
+    const note = `To run ${label} on its own, rkv overrides: ${names}.`;
     return { problems: [], notes: names === '' ? [] : [note] };
   } catch (error) {
     if (!(error instanceof RkvError)) throw error;

@@ -1,6 +1,7 @@
 // The nodes of a store that rkv started from a definition. A node is a server and, for Sentinel, the coordinator
 // beside it. Faults treat the two as one machine.
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { StoreUse } from '../../drivers/store/isolation.js';
 import type {
   LoadedStore,
   NodeRole,
@@ -21,9 +22,8 @@ const formMsMax = 60_000;
 const memberRestartMsMax = 30_000;
 const pollMs = 50;
 
-export interface GroupRequest extends Pick<StoreNodeOptions, 'program' | 'args' | 'connections'> {
+export interface GroupRequest extends Pick<StoreNodeOptions, 'program' | 'args' | 'connections'>, StoreUse {
   definition: LoadedStore;
-  nodes?: number | undefined;
   failureTimeoutMs?: number | undefined;
   /** Without it, all nodes listen on 127.0.0.1. */
   network?: NodeNetwork | undefined;
@@ -122,7 +122,7 @@ export class NodeGroup {
   async #start(): Promise<void> {
     const { definition, nodes: count = 1, network, ports = freePorts, prefix = [], onLost } = this.#request;
     const { program, connections, signal, failureTimeoutMs = failureTimeoutMsDefault } = this.#request;
-    const isolation = definition.isolate?.(this.#request.args, process.env);
+    const isolation = definition.isolate?.(this.#request.args, process.env, this.#request);
     const { args } = isolation ?? this.#request;
     const nodes = (await ports(count)).map((one, node) => ({
       host: network?.hostOf(node) ?? '127.0.0.1',

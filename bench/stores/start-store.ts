@@ -65,6 +65,7 @@ async function launchStore(
       signal,
       network,
       nodes: cluster?.nodes,
+      driverOptions: plan.driverOptions,
       failureTimeoutMs: cluster?.failureTimeoutMs ?? undefined,
       // The count is doubled, because the preload's connections may still be closing when the load connects.
       connections: 2 * Math.max(plan.concurrentWorkers, shared) + spareConnections,

@@ -177,3 +177,26 @@ test.each<[Kind, string, string]>([
 ])('%s refuses case %#', (kind, line, message) => {
   expect(() => isolate(kind, line)).toThrow(message);
 });
+
+test('a file may demand only the replicas, password and TLS that the run has', () => {
+  const users = file('locked.acl', 'user default off', 'user app on >a');
+  const redis = [file('demands.conf', 'requirepass a', 'min-replicas-to-write 1', `aclfile ${users}`)];
+  expect(isolateRedis(redis).overridden).toEqual(['requirepass', 'min-replicas-to-write', 'user default']);
+  expect(isolateRedis(redis, { REDISCLI_AUTH: 'a' }).overridden).toEqual(['min-replicas-to-write']);
+  expect(isolateRedis(redis, {}, { nodes: 3 }).overridden).toEqual(['requirepass', 'user default']);
+  const postgres = ['-c', `config_file=${file('ssl.conf', 'ssl = on')}`];
+  expect(isolatePostgres(postgres, {}).overridden).toEqual(['ssl']);
+  expect(isolatePostgres(postgres, {}, { driverOptions: { tls: true } }).overridden).toEqual([]);
+});
+
+test('Redis finds a module next to its configuration', () => {
+  const module = file('my modules/a.so');
+  const { files } = isolateRedis([file('modules.conf', 'loadmodule "./my modules/a.so" SIZE 1')]);
+  expect(files).toEqual({ 'user-1.conf': `loadmodule "${module}" SIZE 1\n` });
+});
+
+test('etcd does not see a variable that repeats a flag', () => {
+  const env = { ETCD_ELECTION_TIMEOUT: '5000', ETCD_LOG_LEVEL: 'info' };
+  expect(isolateEtcd([], env, { nodes: 3 }).hiddenVariables).toEqual(['ETCD_ELECTION_TIMEOUT']);
+  expect(isolateEtcd(['--log-level=error'], env).hiddenVariables).toEqual(['ETCD_LOG_LEVEL']);
+});

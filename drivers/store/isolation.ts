@@ -1,8 +1,9 @@
 // Keeps a started store away from other servers and their files. People pass their production configuration, because
 // that is what they want to measure, so each built-in store removes the settings that reach outside of its own folder
-// and ports. The result depends only on the arguments, the files that they name and the environment, so the same
-// function checks a plan and starts the store.
-import { readFileSync, statSync } from 'node:fs';
+// and ports. The result depends only on the arguments, the files that they name, the environment and the run, so
+// the same function checks a plan and starts the store.
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
 
 export interface Isolation {
@@ -16,8 +17,19 @@ export interface Isolation {
   readonly hiddenVariables?: readonly string[];
 }
 
+/** How the run uses the store. A production setting may demand replicas, a password or TLS that the run does not have. */
+export interface StoreUse {
+  readonly nodes?: number | undefined;
+  readonly driverOptions?: Readonly<Record<string, unknown>> | undefined;
+}
+
 /** Throws an RkvError for a setting that cannot be made safe. */
-export type Isolate = (args: readonly string[], env: NodeJS.ProcessEnv) => Isolation;
+export type Isolate = (args: readonly string[], env: NodeJS.ProcessEnv, use?: StoreUse) => Isolation;
+
+/** Resolves a path against the first of the folders that has it, because the store runs in a folder of its own. */
+export function findFile(path: string, folders: readonly string[]): string | undefined {
+  return folders.map((folder) => resolve(folder, path)).find(existsSync);
+}
 
 export function refuseSetting(name: string, reason: string): never {
   throw new RkvError(`${name} ${reason}; remove it, or start the store yourself and give its URL`);

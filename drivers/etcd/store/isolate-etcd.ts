@@ -1,22 +1,38 @@
 // Isolates etcd, which reads every flag from the environment too: `--wal-dir` is also ETCD_WAL_DIR.
-import { type Isolation, refuseSetting, splitOptions } from '../../store/isolation.js';
+import { type Isolation, refuseSetting, type StoreUse, splitOptions } from '../../store/isolation.js';
 
 const outward =
   /^(?:name|.*-dir|.*-urls|initial-cluster(?:-state)?|discovery.*|proxy|log-outputs?|.*distributed-tracing.*|config-file)$/;
 
-export function isolateEtcd(args: readonly string[], env: NodeJS.ProcessEnv): Isolation {
+/** rkv times the elections of a cluster itself, and etcd does not start if a variable repeats a flag. */
+const timing = /^(?:election-timeout|heartbeat-interval)$/;
+/** These variables name the certificates of the URLs that rkv replaces. */
+const ofTls = /^(?:peer-)?(?:(?:cert|key|trusted-ca)-file|client-cert-auth)$/;
+
+export function isolateEtcd(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+  { nodes = 1 }: StoreUse = {},
+): Isolation {
   const overridden: string[] = [];
   // Go accepts one dash or two.
   const long = args.map((word) => word.replace(/^-(?=[^-\d])/, '--'));
-  const kept = splitOptions(long, '').flatMap(({ name, value = '', words }) => {
+  const options = splitOptions(long, '');
+  const kept = options.flatMap(({ name, value = '', words }) => {
     if (name === 'config-file')
       refuseSetting('--config-file', 'would replace the folder and ports that rkv chooses');
     if (!outward.test(name)) return words;
     if (!/^(?:default|stderr|stdout)$/.test(value)) overridden.push(`--${name}`);
     return [];
   });
+  const hasFlag = (flag: string): boolean => options.some(({ name }) => name === flag);
+  const isReplaced = (flag: string): boolean =>
+    outward.test(flag) ||
+    hasFlag(flag) ||
+    (nodes > 1 && timing.test(flag)) ||
+    (ofTls.test(flag) && !hasFlag('cert-file'));
   const hiddenVariables = Object.keys(env).filter(
-    (name) => name.startsWith('ETCD_') && outward.test(name.slice(5).toLowerCase().replaceAll('_', '-')),
+    (name) => name.startsWith('ETCD_') && isReplaced(name.slice(5).toLowerCase().replaceAll('_', '-')),
   );
   return { args: kept, overridden, hiddenVariables };
 }

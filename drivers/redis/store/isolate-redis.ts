@@ -5,11 +5,17 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { splitWords } from '../../../bench/workload/custom-commands/split-words.js';
 import { RkvError } from '../../../platform/rkv-error.js';
-import { configReader, type Isolation, refuseSetting } from '../../store/isolation.js';
+import {
+  configReader,
+  findFile,
+  type Isolation,
+  refuseSetting,
+  type StoreUse,
+} from '../../store/isolation.js';
 
 const outward = new RegExp(
   `^(?:${[
-    'dir|pidfile|logfile|syslog-enabled|cluster-config-file|daemonize|supervised',
+    'dir|pidfile|logfile|syslog-enabled|cluster-enabled|cluster-config-file|daemonize|supervised',
     'port|bind|bind-source-addr|unixsocket.*|tls-port|tls-replication|tls-cluster|cluster-port|rdma-(?:bind|port)',
     'replicaof|slaveof|(?:cluster|replica|slave)-announce-.*',
     // These are KeyDB's.
@@ -18,10 +24,23 @@ const outward = new RegExp(
 );
 /** These are relative to `dir`. Not every version rejects a path in them. */
 const dataFile = /(?:filename|dirname)$/;
+/** The server only reads these files, so they stay where they are. */
+const inputFile = /^(?:loadmodule|tls-.*-(?:file|dir))$/;
 const turnedOff = ['', 'no', '0'];
 
-export function isolateRedis(args: readonly string[]): Isolation {
-  const config = new RedisConfig();
+interface RedisUse extends StoreUse {
+  /** The number of replicas of each master. */
+  readonly replicas?: number;
+}
+
+export function isolateRedis(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+  { nodes = 1, replicas = nodes - 1, driverOptions = {} }: RedisUse = {},
+): Isolation {
+  const password = driverOptions.password ?? driverOptions.passwordFile ?? env.REDISCLI_AUTH;
+  // The nodes of a started cluster reach each other without a password.
+  const config = new RedisConfig(replicas, nodes === 1 && Boolean(password));
   const [first] = args;
   const hasFile = first?.startsWith('-') === false;
   const kept = hasFile ? [config.copy(resolve(first))] : [];
@@ -31,7 +50,7 @@ export function isolateRedis(args: readonly string[]): Isolation {
     if (words[0]!.includes('\n')) refuseSetting(`--${name}`, 'contains a line break');
     const change = config.filter(name.toLowerCase(), [...values, ...words.slice(1)], '.');
     if (change === 'keep') kept.push(...words);
-    else for (const [setting, file] of change) kept.push(`--${setting}`, file);
+    else for (const [setting, ...rest] of change) kept.push(`--${setting}`, ...rest);
   }
   return { args: kept, overridden: config.overridden, files: config.files };
 }
@@ -50,6 +69,13 @@ class RedisConfig {
   readonly #read = configReader();
   /** The last `dir`, against which the server would resolve relative paths. */
   #dir = '.';
+  readonly #replicas: number;
+  readonly #logsIn: boolean;
+
+  constructor(replicas: number, logsIn: boolean) {
+    this.#replicas = replicas;
+    this.#logsIn = logsIn;
+  }
 
   /** Adds a filtered copy of a file, and returns its name. Lines keep their numbers, which the server's errors show. */
   copy(path: string): string {
@@ -58,29 +84,54 @@ class RedisConfig {
       .flatMap((line, index) => {
         if (/^\s*(?:#|$)/.test(line)) return [''];
         const [name = '', ...values] = wordsOf(line, `line ${index + 1} of ${path}`);
+        if (this.#dropsDemand(name.toLowerCase(), values)) return [''];
         const change = this.filter(name.toLowerCase(), values, dirname(path));
         if (change === 'keep') return [line];
-        return change.length === 0 ? [''] : change.map((words) => words.join(' '));
+        return change.length === 0 ? [''] : change.map((words) => words.map(quoted).join(' '));
       });
     return this.#add(`${lines.join('\n')}\n`);
   }
 
   /** Returns `keep`, or the settings that replace this one. `near` is the folder of the file that has it. */
-  filter(name: string, values: readonly string[], near: string): 'keep' | [string, string][] {
+  filter(name: string, values: readonly string[], near: string): 'keep' | string[][] {
     const [value = ''] = values;
-    const locate = (path: string): string =>
-      [this.#dir, '.', near].map((base) => resolve(base, path)).find(existsSync) ?? resolve(near, path);
+    const folders = [this.#dir, '.', near];
+    const locate = (path: string): string => findFile(path, folders) ?? resolve(near, path);
     if (name === 'sentinel')
       refuseSetting(
         'sentinel',
         'would watch and reconfigure other servers (--store redis-sentinel does not)',
       );
     if (name === 'include') return filesMatching(value, locate).map((file) => [name, this.copy(file)]);
-    if (name === 'aclfile' && value !== '') return [[name, this.#add(this.#read(locate(value)))]];
+    if (name === 'aclfile' && value !== '') return [[name, this.#copyUsers(locate(value))]];
+    const input = inputFile.test(name) && value !== '' ? findFile(value, folders) : undefined;
+    if (input !== undefined && input !== value) return [[name, input, ...values.slice(1)]];
     if (name === 'dir') this.#dir = resolve(this.#dir, value);
     if (!outward.test(name) && !(dataFile.test(name) && /\/|^\.\.$/.test(value))) return 'keep';
     if (!turnedOff.includes(value.toLowerCase())) this.overridden.push(name);
     return [];
+  }
+
+  /** Drops a line of a file that demands replicas or a password that this run lacks. A flag is meant for this run. */
+  #dropsDemand(name: string, [value = '', ...rules]: readonly string[]): boolean {
+    const locksDefault =
+      name === 'user' && value === 'default' && !(rules.includes('on') && rules.includes('nopass'));
+    const needsLogin =
+      locksDefault || (/^(?:requirepass|(?:master|primary)(?:auth|user))$/.test(name) && value !== '');
+    const needsReplicas = /^min-(?:replicas|slaves)-to-write$/.test(name) && Number(value) > this.#replicas;
+    const isDropped = needsReplicas || (needsLogin && !this.#logsIn);
+    if (isDropped) this.overridden.push(locksDefault ? 'user default' : name);
+    return isDropped;
+  }
+
+  #copyUsers(path: string): string {
+    const lines = this.#read(path)
+      .split('\n')
+      .map((line) => {
+        const [name = '', ...values] = line.trim().split(/\s+/);
+        return this.#dropsDemand(name, values) ? '' : line;
+      });
+    return this.#add(lines.join('\n'));
   }
 
   #add(text: string): string {
@@ -88,6 +139,10 @@ class RedisConfig {
     this.files[name] = text;
     return name;
   }
+}
+
+function quoted(word: string): string {
+  return /^[\w./-]+$/.test(word) ? word : JSON.stringify(word);
 }
 
 /** The error does not quote the line, which may hold a password. */

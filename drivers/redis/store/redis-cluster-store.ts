@@ -2,6 +2,7 @@
 // replicas. A smaller cluster has only masters, because a failover needs the votes of at least three.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BuiltInStore, StoreNodeOptions } from '../../store/store-definition.js';
+import { isolateRedis } from './isolate-redis.js';
 import {
   ask,
   isReplicating,
@@ -18,6 +19,8 @@ const pollMs = 50;
 export function asCluster(server: BuiltInStore): BuiltInStore {
   return {
     ...server,
+    isolate: (args, env, { nodes = 2 * mastersMin } = {}) =>
+      isolateRedis(args, env, { nodes, replicas: mastersOf(nodes) < nodes ? 1 : 0 }),
     args: (node) => [
       ...serverArgs(node, memberDefaults),
       '--cluster-enabled',

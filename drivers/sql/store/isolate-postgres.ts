@@ -3,7 +3,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
-import { configReader, flagOf, type Isolation, splitOptions } from '../../store/isolation.js';
+import { configReader, flagOf, type Isolation, type StoreUse, splitOptions } from '../../store/isolation.js';
 
 const outward = new RegExp(
   `^(?:${[
@@ -23,11 +23,21 @@ const valuedLetters = 'BCcDdfhkNprStW';
 const variables = ['PGDATA', 'PG_OOM_ADJUST_FILE'];
 const configName = 'user.conf';
 
-export function isolatePostgres(args: readonly string[], env: NodeJS.ProcessEnv): Isolation {
+export function isolatePostgres(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+  { driverOptions }: StoreUse = {},
+): Isolation {
   const overridden: string[] = [];
   const files: Record<string, string> = {};
   const keeps = (name: string, value: string): boolean => {
     if (!outward.test(name)) return true;
+    if (!turnedOff.includes(value.toLowerCase())) overridden.push(name);
+    return false;
+  };
+  const keepsLine = (name: string, value: string): boolean => {
+    // The key of a production server is rarely readable, and a run without --tls has no use for it.
+    if (name !== 'ssl' || driverOptions?.tls) return keeps(name, value);
     if (!turnedOff.includes(value.toLowerCase())) overridden.push(name);
     return false;
   };
@@ -41,7 +51,7 @@ export function isolatePostgres(args: readonly string[], env: NodeJS.ProcessEnv)
     const [, written = '', value = ''] = /^([^=]*)=?(.*)$/s.exec(setting)!;
     const name = written.toLowerCase().replaceAll('-', '_');
     if (name !== 'config_file') return keeps(name, value) ? option.words : [];
-    files[configName] = `${flatten(resolve(value), configReader(), keeps).join('\n')}\n`;
+    files[configName] = `${flatten(resolve(value), configReader(), keepsLine).join('\n')}\n`;
     return ['-c', `config_file=${configName}`];
   });
   return { args: kept, overridden, files, hiddenVariables: variables.filter((name) => name in env) };
