@@ -27,6 +27,7 @@ import type { ServerAccess } from './redis/resp/ask-server.js';
 import type { RespConnection } from './redis/resp/connection.js';
 import { checkConnectionCommands } from './redis/resp/connection-commands.js';
 import { openRespSession, respOperations } from './redis/resp/session.js';
+import { isTemporaryRespError } from './redis/resp/temporary-errors.js';
 import { unmeasuredOptions } from './unmeasured.js';
 import { placeOf } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
@@ -39,6 +40,7 @@ export const rkvDriver: Driver = defineDriver({
   atomicOperations: ['incr'],
   bundledCluster: true,
   logsIn: true,
+  isTemporary: isTemporaryRespError,
   takesCommands: true,
   takesConnectionCount: true,
   ttlLimits: { stepMs: 1 },

@@ -12,6 +12,14 @@ export function unmeasuredOptions(options: DriverOptions): DriverOptions {
   return { ...options, timeoutMs: Math.max(options.timeoutMs, timeoutMsMin) };
 }
 
+const connectionCodes =
+  /^(connection_(closed|lost)|(not_|dis)connected|UND_ERR_(SOCKET|CONNECT_TIMEOUT)|ECONN\w+|E(HOST|NET)UNREACH|EPIPE|EAI_AGAIN)$/;
+
+/** Returns a driver's `isTemporary`, which accepts a lost connection and the store's own `codes`. */
+export function temporaryErrors(...codes: readonly string[]): (code: string) => boolean {
+  return (code) => codes.includes(code) || connectionCodes.test(code);
+}
+
 /** Repeats an idempotent request for a few seconds while it rejects with an error that may pass. */
 export async function withRetries<T>(
   attempt: () => Promise<T>,

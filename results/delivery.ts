@@ -24,6 +24,10 @@ const countsSchema = z.object({
   skipped: count,
   /** Not received by the end of the drain, but possibly still in the store or on the way. */
   outstanding: count,
+  /** The part of `lost` that the store said it had discarded, as after a compaction. Omitted when 0. */
+  discarded: count.optional(),
+  /** Messages that arrived with another size than they were sent with. Omitted when 0. */
+  damaged: count.optional(),
   duplicated: count,
   outOfOrder: count,
   /** Deliveries of messages whose send failed or timed out. */
@@ -60,8 +64,25 @@ export function deliveryChecks(deliveries: readonly Delivery[] = []): Check[] {
 function outcomeOf(delivery: Delivery): Pick<Check, 'outcome' | 'reason'> & { required?: boolean } {
   const { counts, promises, via, foreign } = delivery;
   if (counts === null) return { outcome: 'inconclusive', reason: 'the record of the messages is incomplete' };
-  const { expected, received, lost, skipped, outstanding, duplicated, outOfOrder } = counts;
-  const found = Object.entries({ lost, duplicated, 'out of order': outOfOrder, outstanding })
+  const {
+    expected,
+    received,
+    lost,
+    skipped,
+    outstanding,
+    duplicated,
+    outOfOrder,
+    discarded = 0,
+    damaged = 0,
+  } = counts;
+  const found = Object.entries({
+    lost: lost - discarded,
+    'compacted before they were read': discarded,
+    'damaged (wrong size)': damaged,
+    duplicated,
+    'out of order': outOfOrder,
+    outstanding,
+  })
     .concat([['overwritten first', skipped]])
     .filter(([, number]) => number > 0)
     .map(([name, number]) => `${number.toLocaleString('en-US')} ${name}`);
@@ -69,7 +90,7 @@ function outcomeOf(delivery: Delivery): Pick<Check, 'outcome' | 'reason'> & { re
   const reason = [all, ...found].join(', ');
   const mayLose = promises.times === 'at-most-once';
   const mayRepeat = promises.times === 'at-least-once';
-  if (outOfOrder > 0 || (lost > 0 && !mayLose) || (duplicated > 0 && !mayRepeat))
+  if (damaged > 0 || outOfOrder > 0 || (lost > discarded && !mayLose) || (duplicated > 0 && !mayRepeat))
     return { outcome: 'failed', reason };
   if (expected === 0) return { outcome: 'inconclusive', reason: 'the store acknowledged no message' };
   if (foreign > 0) return { outcome: 'inconclusive', reason: `${reason}, ${foreign} not recognized` };

@@ -95,6 +95,8 @@ export interface DriverOptions {
   readonly concurrentWorkers: number;
   /** The value of `--ttl`: every put must expire after this time. Set only if the driver has `ttlLimits`. */
   readonly ttlMs?: number | undefined;
+  /** The value of `--key-prefix`. Generated keys already start with it, and a scan must not read beyond it. */
+  readonly keyPrefix?: string | undefined;
   /** Whether the endpoints are a cluster that rkv started for this run, which needs no credentials. */
   readonly isBundled?: boolean | undefined;
   /**
@@ -129,6 +131,8 @@ export interface WorkerOptions extends DriverOptions {
 export interface StoreMaintenance {
   /** Describes where the keys are stored, such as `db 0` or `table rkv_bench`. */
   readonly place?: string;
+  /** Set if the store itself expires every key after this time. */
+  readonly ttlMs?: number | undefined;
   /**
    * Returns the approximate number of keys. This call must be fast, because the run waits at most one second
    * for the result.
@@ -167,6 +171,8 @@ export interface Inbox {
   received(source: Buffer, start: number, end: number): void;
   /** Call this once if a subscription ends after `subscribe` has resolved. rkv then calls `subscribe` again. */
   disconnected(reason: string): void;
+  /** Call this if the store says that it no longer has the next messages, as after a compaction. */
+  discarded(reason: string): void;
 }
 
 export interface Consumer {
@@ -229,6 +235,11 @@ export interface Driver {
   readonly handsOverReads?: boolean;
   /** Set this if all data is lost when the sessions close, which rules out preloading. */
   readonly forgetsAtClose?: boolean;
+  /**
+   * Whether a failure with this code usually passes by itself, as after a lost connection, throttling or a failover.
+   * Unmeasured phases such as the preload retry those for about 8 s.
+   */
+  isTemporary?(code: string): boolean;
   /** Default benchmark settings for this driver. The configuration and flags override them. */
   readonly defaults?: BenchConfigInput;
   /**

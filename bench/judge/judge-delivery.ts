@@ -49,14 +49,24 @@ export function asProducerFlaw(one: Flaw): Flaw {
   return { ...one, effects };
 }
 
-function missingFlaws({ counts }: Delivery): Flaw[] {
+function missingAdvice({ counts, disconnects }: Delivery): string {
+  if (counts === null) return 'Use one consuming thread, or a shorter run';
+  if (counts.discarded !== undefined)
+    return 'Let the store keep its history for longer than a consumer is away';
+  if (disconnects > 0) return "Check the store's log for why the consumers were disconnected";
+  if (counts.outstanding === 0) return "Check the store's log, because later messages did arrive";
+  return 'If the consumers were behind, use a lower rate, more consuming threads or a longer timeout';
+}
+
+function missingFlaws(delivery: Delivery): Flaw[] {
+  const { counts } = delivery;
   const missing = counts && counts.lost + counts.outstanding;
   if (missing === 0) return [];
   const what = missing === null ? 'messages may be missing' : `${counted(missing, 'message')} did not arrive`;
   return [
     flaw('messages-missing', {
       problem: `${what}, and the latencies cover only those that did`,
-      advice: 'Use a lower rate or more consuming threads, or a longer timeout for the drain',
+      advice: missingAdvice(delivery),
       effects: [effect([...latencies, 'errors'], 'too-low')],
     }),
   ];

@@ -45,6 +45,8 @@ export interface LoadGate {
 
 export interface LoadLoopOptions {
   gate?: LoadGate | undefined;
+  /** The driver's method of this name. */
+  isTemporary?: ((code: string) => boolean) | undefined;
   /** Counts the operations that an open loop offers. */
   meter?: { count(nowUs: number): void } | undefined;
   plan: LoadPlan;

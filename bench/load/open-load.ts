@@ -104,7 +104,7 @@ async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => d
     slices: plan.countsSlices === true ? new SliceCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
-  const gating = { meter, pauses, gate };
+  const gating = { meter, pauses, gate, isTemporary: driver.isTemporary?.bind(driver) };
   const { loop, begin, close, reconnect } = await openLoop(wrap(driver, common), { ...gating, ...common });
   reconnecting?.use(recorder, reconnect);
   endUs = () => loop.endUs;
@@ -225,6 +225,7 @@ export function driverOptionsOf(plan: LoadPlan): DriverOptions {
     connectionsPerServer,
     timeoutMs,
     ttlMs,
+    keyPrefix: plan.keyPrefix,
     concurrentWorkers,
     isBundled,
     ...((plan.audit !== undefined || plan.verify?.scope?.isWriteOnce === true) && {

@@ -49,14 +49,18 @@ export function followsEffects(workload: Workload, operation: number, step: numb
 /** Returned by `retryPauseMs` when the failure is final. */
 export const noRetry = -1;
 
-/** Failures that usually pass: a lost connection, throttling, a lock conflict, a restart or a failover. */
-const transientCodes = [
+/** Earlier releases retried these codes, so they stay temporary for a custom driver that has no `isTemporary`. */
+const defaultTemporaryCodes = [
   /^(connection_(closed|lost)|(not_|dis)connected|\w*Connection\w*Error|sentinel_unreachable)$/,
   /^(UND_ERR_SOCKET|ECONN\w+|EPIPE|EAI_AGAIN)$/,
   /^(LOADING|BUSY|TRYAGAIN|CLUSTERDOWN|MASTERDOWN|UNAVAILABLE|UNCERTAIN|contention)$/,
   /^(http_(429|502|503|504)|nats_503|Throttling\w*|ProvisionedThroughputExceeded\w*|RequestLimitExceeded)$/,
   /^(SQLITE_BUSY|40001|40P01|57P0[123]|1205|1213)$/,
 ];
+
+function isTemporaryByDefault(code: string): boolean {
+  return defaultTemporaryCodes.some((codes) => codes.test(code));
+}
 
 /** With backoff, the pause doubles from the first to the longest. All pauses add up to about 8 s. */
 const backoff = { retriesMax: 14, timeoutRetriesMax: 1, firstMs: 10, longestMs: 1000 };
@@ -69,12 +73,13 @@ export function retryPauseMs(
   { max, on, backsOff }: LoadPlan['retries'],
   retried: number,
   { code, definite }: { code: string; definite: boolean },
+  isTemporary = isTemporaryByDefault,
 ): number {
   // The store has answered that the key is gone. A retry could only hide that.
   if (code === ownPutMissing.code || (on === 'definite' && !definite)) return noRetry;
   if (backsOff === true) {
     if (code === 'timeout' && retried < backoff.timeoutRetriesMax) return 0;
-    if (retried < backoff.retriesMax && transientCodes.some((codes) => codes.test(code)))
+    if (retried < backoff.retriesMax && isTemporary(code))
       return Math.min(backoff.longestMs, backoff.firstMs * 2 ** retried);
   }
   return retried < max ? 0 : noRetry;

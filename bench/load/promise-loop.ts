@@ -426,7 +426,12 @@ export class PromiseLoop {
 
   #retryPauseMs(worker: number, failure: number): number {
     if (this.#loop.isEnding) return noRetry;
-    return retryPauseMs(this.#options.plan.retries, this.#attempts[worker]!, this.#recorder.kindOf(failure));
+    return retryPauseMs(
+      this.#options.plan.retries,
+      this.#attempts[worker]!,
+      this.#recorder.kindOf(failure),
+      this.#options.isTemporary,
+    );
   }
 
   #countFailure(worker: number, failure: number): void {

@@ -97,7 +97,7 @@ export class TicketedLoop implements TicketedContext {
   readonly #hasIntended: boolean;
   readonly #intendedUs: Float64Array;
   readonly #eligibleUs: Float64Array;
-  readonly #retries: LoadLoopOptions['plan']['retries'];
+  readonly #retrying: Pick<LoadLoopOptions, 'plan' | 'isTemporary'>;
   /** The number of failed attempts of each ticket's operation. */
   readonly #attempts: Int32Array;
   /** For each ticket, the worker whose random streams generated its operation. */
@@ -190,7 +190,7 @@ export class TicketedLoop implements TicketedContext {
       });
     }
     this.#isOpen = plan.mode.kind === 'rate';
-    this.#retries = plan.retries;
+    this.#retrying = options;
     this.#hasIntended = this.#isOpen || plan.retries.max > 0;
     this.#intendedUs = new Float64Array(this.workers);
     this.#eligibleUs = new Float64Array(this.workers);
@@ -545,7 +545,8 @@ export class TicketedLoop implements TicketedContext {
   #isRetried(ticket: number, operation: number, result: number): boolean {
     if (this.#loop.isEnding) return false;
     const failure = this.#recorder.kindOf(result - ticketFailed);
-    const pauseMs = retryPauseMs(this.#retries, this.#attempts[ticket]!, failure);
+    const { plan, isTemporary } = this.#retrying;
+    const pauseMs = retryPauseMs(plan.retries, this.#attempts[ticket]!, failure, isTemporary);
     if (pauseMs === noRetry) return false;
     this.#attempts[ticket]! += 1;
     this.#recorder.retried(operation, this.#intendedUs[ticket]!);

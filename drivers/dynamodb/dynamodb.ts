@@ -24,7 +24,7 @@ import {
   readSettings,
   reconnectPauseMs,
 } from '../key-value.js';
-import { unmeasuredOptions, withRetries } from '../unmeasured.js';
+import { temporaryErrors, unmeasuredOptions, withRetries } from '../unmeasured.js';
 import {
   droppedMessage,
   foreignMessage,
@@ -77,6 +77,15 @@ export const dynamodbDriver = keyValueDriver({
   name: 'dynamodb',
   description: 'items in a DynamoDB table; needs the package @aws-sdk/client-dynamodb',
   operations: ['get', 'put', 'delete', 'get_own_puts'],
+  isTemporary: temporaryErrors(
+    'ThrottlingException',
+    'ProvisionedThroughputExceededException',
+    'RequestLimitExceeded',
+    'LimitExceededException',
+    'TransactionConflictException',
+    'InternalServerError',
+    'ServiceUnavailable',
+  ),
   logsIn: true,
   check: ({ options }) => readSettings('dynamodb', settingsSchema, options),
   async connect(workerId, options) {

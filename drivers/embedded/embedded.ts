@@ -17,7 +17,7 @@ import {
 } from '../key-value.js';
 import { sharedStores } from './shared-store.js';
 
-interface EmbeddedDriver<Settings extends z.ZodObject> {
+interface EmbeddedDriver<Settings extends z.ZodObject> extends Pick<Driver, 'isTemporary'> {
   readonly name: string;
   readonly description: string;
   readonly settings: Settings;
@@ -30,11 +30,13 @@ export function embeddedDriver<Settings extends z.ZodObject>({
   description,
   settings: schema,
   open,
+  isTemporary = () => false,
 }: EmbeddedDriver<Settings>): Driver {
   const share = sharedStores();
   return keyValueDriver({
     name,
     description,
+    isTemporary,
     operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
     check: ({ options }) => readSettings(name, schema, options),
     async connect(workerId, options) {

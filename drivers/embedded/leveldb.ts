@@ -6,6 +6,7 @@ import type { ClassicLevel } from 'classic-level';
 import * as z from 'zod';
 import type { Outcome } from '../../bench/config/driver.js';
 import { endOfPrefix, foundKeysMax, importPackage, scanLength } from '../key-value.js';
+import { scanEnd } from '../wire/scan-end.js';
 import { embeddedDriver, failureOf, openError } from './embedded.js';
 
 const settings = z.strictObject({ sync: z.boolean().default(false) });
@@ -15,7 +16,9 @@ export const leveldbDriver = embeddedDriver({
   name: 'leveldb',
   description: 'get, put and del on LevelDB, inside the load generator; needs the package classic-level',
   settings,
-  async open(path, options) {
+  async open(path, options, run) {
+    const end = scanEnd(run);
+    const below = end && { lt: end };
     const level = await importPackage<{ ClassicLevel: typeof ClassicLevel }>('leveldb', 'classic-level@3');
     await checkFolder(path);
     const database = new level.ClassicLevel<Buffer, Buffer>(path, {
@@ -43,7 +46,7 @@ export const leveldbDriver = embeddedDriver({
         put: (key, drawValue) => write(database.put(key, drawValue(), options)),
         delete: (key) => write(database.del(key, options)),
         scan: async (key, drawValue) => {
-          const values = await database.values({ gte: key, limit: scanLength(drawValue()) }).all();
+          const values = await database.values({ gte: key, ...below, limit: scanLength(drawValue()) }).all();
           return values.length === 0 ? { kind: 'missing' } : ok;
         },
       },

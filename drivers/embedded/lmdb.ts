@@ -6,6 +6,7 @@ import { extname, join } from 'node:path';
 import * as z from 'zod';
 import type { Outcome } from '../../bench/config/driver.js';
 import { badKey, endOfPrefix, foundKeysMax, scanLength } from '../key-value.js';
+import { scanEnd } from '../wire/scan-end.js';
 import { embeddedDriver, failureOf, openError } from './embedded.js';
 
 const settings = z
@@ -17,7 +18,9 @@ export const lmdbDriver = embeddedDriver({
   name: 'lmdb',
   description: 'get, put and remove on LMDB, inside the load generator',
   settings,
-  async open(path, { sync, noSync }) {
+  async open(path, { sync, noSync }, options) {
+    const last = scanEnd(options);
+    const below = last && { end: last };
     const { open } = await import('lmdb');
     let database: ReturnType<typeof open<Buffer, Buffer>>;
     try {
@@ -74,7 +77,11 @@ export const lmdbDriver = embeddedDriver({
         scan: (key, drawValue) =>
           read(() => {
             let records = 0;
-            for (const { value } of database.getRange({ start: key, limit: scanLength(drawValue()) }))
+            for (const { value } of database.getRange({
+              start: key,
+              ...below,
+              limit: scanLength(drawValue()),
+            }))
               records += value === undefined ? 0 : 1;
             return records === 0 ? { kind: 'missing' } : ok;
           }),

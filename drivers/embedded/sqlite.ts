@@ -4,6 +4,7 @@ import * as z from 'zod';
 import type { Outcome } from '../../bench/config/driver.js';
 import { endOfPrefix, foundKeysMax, importPackage, type KeyValueStore, scanLength } from '../key-value.js';
 import { announce } from '../sql/announce.js';
+import { scanEnd } from '../wire/scan-end.js';
 import { embeddedDriver, failureOf, openError } from './embedded.js';
 
 const settings = z.strictObject({
@@ -44,7 +45,9 @@ export const sqliteDriver = embeddedDriver({
   name: 'sqlite',
   description: 'rows of a SQLite table, inside the load generator; needs the package better-sqlite3',
   settings,
-  async open(path, { journalMode, synchronous, table }, { timeoutMs, endpoints }) {
+  isTemporary: (code) => code.startsWith('SQLITE_BUSY'),
+  async open(path, { journalMode, synchronous, table }, options) {
+    const { timeoutMs, endpoints } = options;
     const { default: Client } = await importPackage<{ default: Client }>('sqlite', 'better-sqlite3@12');
     let database: Database | undefined;
     try {
@@ -54,7 +57,7 @@ export const sqliteDriver = embeddedDriver({
       // Without an endpoint, rkv uses a temporary file, so the new table is not worth announcing.
       if (ensureTable(database, table) && endpoints.length > 0)
         announce(`Created table ${table} in ${path}.`);
-      return storeOf(database, table);
+      return storeOf(database, table, scanEnd(options));
     } catch (error) {
       database?.close();
       throw openError(path, error);
@@ -80,13 +83,16 @@ function ensureTable(database: Database, table: string): boolean {
   return true;
 }
 
-function storeOf(database: Database, name: string): KeyValueStore {
+function storeOf(database: Database, name: string, end: Buffer | undefined): KeyValueStore {
   const table = `"${name}"`;
   const insert = `INSERT INTO ${table} (key, value) VALUES (?, ?)`;
   const put = database.prepare(`${insert} ON CONFLICT (key) DO UPDATE SET value = excluded.value`);
   const get = database.prepare(`SELECT value FROM ${table} WHERE key = ?`).pluck();
   const remove = database.prepare(`DELETE FROM ${table} WHERE key = ?`);
-  const scan = database.prepare(`SELECT value FROM ${table} WHERE key >= ? ORDER BY key LIMIT ?`).pluck();
+  const below = end === undefined ? '' : ` AND key < X'${end.toString('hex')}'`;
+  const scan = database
+    .prepare(`SELECT value FROM ${table} WHERE key >= ?${below} ORDER BY key LIMIT ?`)
+    .pluck();
   return {
     operations: {
       get: (key) => attempt(() => found(get.get(key))),

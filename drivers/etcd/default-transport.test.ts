@@ -1,17 +1,57 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer as createHttpServer } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { pipeline } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { etcdDriver } from './etcd.js';
+import { isServing } from './etcd-client.js';
+import { withUniformCode } from './transport.js';
 
-test.each([
-  ['HTTP/1.1', createServer(), {}, 'gateway'],
-  ['HTTP/2', createHttp2Server(), {}, 'grpc'],
-  ['HTTP/1.1', createServer(), { transport: 'grpc' }, 'grpc'],
-])('a server that speaks %s gets the right transport', async (_, server, settings, transport) => {
+async function listen(server: Server): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
-  const endpoints = [{ host: '127.0.0.1', port: (server.address() as AddressInfo).port }];
+  return (server.address() as AddressInfo).port;
+}
+
+const fromEtcd = {
+  'content-type': 'application/grpc',
+  'grpc-status': 3,
+  'grpc-message': 'etcdserver: user name is empty',
+};
+const fromProxy = { ':status': 415 };
+
+test.each([
+  ['both', fromEtcd, '{"header":{}}', {}, 'grpc'],
+  ['HTTP/2, but only the gateway', fromProxy, '{"header":{}}', {}, 'gateway'],
+  ['only the gateway, if the user chose gRPC,', fromProxy, '{"header":{}}', { transport: 'grpc' }, 'grpc'],
+  ['neither', fromProxy, '<html>', {}, 'grpc'],
+])('a proxy that passes on %s gets the right transport', async (_, headers, body, settings, transport) => {
+  const http1 = await listen(createHttpServer((_, response) => response.end(body)));
+  const http2 = await listen(
+    createHttp2Server().on('stream', (stream) =>
+      stream.on('error', () => {}).respond(headers, { endStream: true }),
+    ),
+  );
+  const proxy = createServer((socket) =>
+    socket.once('data', (first) => {
+      const target = connect(String(first).startsWith('PRI') ? http2 : http1, '127.0.0.1');
+      target.write(first);
+      pipeline(socket, target, socket, () => {});
+    }),
+  );
+  const dead = createServer((socket) => socket.destroy());
+  const endpoints = [await listen(dead), await listen(proxy)].map((port) => ({ host: '127.0.0.1', port }));
   expect(await etcdDriver.resolveSettings!(settings, endpoints)).toEqual({ transport });
+});
+
+test.each([
+  ['http_500', 'context deadline exceeded', 'timeout', false, false],
+  ['http_503', 'etcdserver: request timed out', 'timeout', false, false],
+  ['http_400', 'etcdserver: rpc not supported for learner', 'http_503', false, true],
+  ['http_400', 'etcdserver: revision of auth store is old', 'http_401', true, true],
+  ['http_400', 'etcdserver: authentication failed, invalid user ID or password', 'http_400', true, false],
+])('classifies %s "%s"', (code, message, ...expected) => {
+  const failure = withUniformCode({ kind: 'failed', code, message });
+  expect([failure.code, isServing(failure), etcdDriver.isTemporary!(failure.code)]).toEqual(expected);
 });

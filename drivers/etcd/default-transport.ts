@@ -1,41 +1,49 @@
-// Chooses the transport of a run that names none: gRPC if it is installed, unless the endpoint is a proxy that
-// passes on only the JSON gateway.
-import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { serverNameOf } from '../wire/login.js';
-import { openSocket, type SocketAddress } from '../wire/open-socket.js';
-import { isGrpcInstalled } from './grpc-transport.js';
+// Chooses the transport of a run that names none: gRPC if it is installed, unless only the JSON gateway reaches etcd.
+// Only a real request can tell, because a proxy may accept HTTP/2 and still not pass on gRPC.
+import type { DriverOptions } from '../../bench/config/driver.js';
+import { unmeasuredOptions } from '../unmeasured.js';
+import type { SecureOptions } from '../wire/login.js';
+import { probeKey } from './etcd-client.js';
+import { gatewayTransports } from './gateway-transport.js';
+import { grpcTransports, isGrpcInstalled } from './grpc-transport.js';
+import type { EtcdTransports } from './transport.js';
 
-/** The connection preface of HTTP/2, followed by an empty SETTINGS frame. */
-const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0', 'latin1');
-const probeMsMax = 2000;
+const gatewayMsMax = 2000;
 
 export function installedTransport(): 'grpc' | 'gateway' {
   return isGrpcInstalled() ? 'grpc' : 'gateway';
 }
 
-/** Resolves with false if the server does not answer. The driver then reports why when it connects. */
-export function speaksOnlyHttp1(address: SocketAddress): Promise<boolean> {
-  return new Promise((resolve) => {
-    const { host, port, secure } = address;
-    const end = (isHttp1: boolean): void => {
-      clearTimeout(timer);
-      socket.destroy();
-      resolve(isHttp1);
-    };
-    const timer = setTimeout(end, probeMsMax, false);
-    const socket =
-      secure === undefined
-        ? openSocket(address, (bytes) => end(bytes.toString('latin1', 0, 7) === 'HTTP/1.'))
-        : connectTls({
-            host,
-            port,
-            ca: secure.ca,
-            cert: secure.cert,
-            key: secure.key,
-            ...serverNameOf(host, secure),
-            ALPNProtocols: ['h2', 'http/1.1'],
-          }).once('secureConnect', () => end((socket as TLSSocket).alpnProtocol !== 'h2'));
-    socket.on('error', () => end(false)).once('close', () => end(false));
-    if (secure === undefined) socket.write(preface);
+/** Resolves with false if neither transport works. The driver then reports why when it connects. */
+export async function needsGateway(
+  endpoints: DriverOptions['endpoints'],
+  secure: SecureOptions | undefined,
+): Promise<boolean> {
+  const options: DriverOptions = {
+    endpoints,
+    timeoutMs: gatewayMsMax,
+    connections: 'per-worker',
+    concurrentWorkers: 1,
+    settings: {},
+  };
+  if (!(await reachesEtcd(gatewayTransports({ options, secure }), options))) return false;
+  return !(await reachesEtcd(await grpcTransports({ options, secure }), unmeasuredOptions(options)));
+}
+
+async function reachesEtcd(
+  transports: EtcdTransports,
+  { endpoints, timeoutMs }: DriverOptions,
+): Promise<boolean> {
+  const transport = transports.open();
+  const request = { method: 'Range', body: { key: probeKey, serializable: true }, timeoutMs } as const;
+  const answers = endpoints.map(async (_, member) => {
+    const reply = await transport.send(member, request, '');
+    // A refusal by etcd itself, such as a demand for credentials, has come through too.
+    if ('kind' in reply && !reply.message?.includes('etcdserver: ')) throw new Error(reply.message);
+    return true;
   });
+  const isReached = await Promise.any(answers).catch(() => false);
+  await transport.close();
+  transports.close();
+  return isReached;
 }

@@ -115,5 +115,5 @@ export function isServing(reply: EtcdReply | Failed): boolean {
 }
 
 function isTokenExpired(reply: EtcdReply | Failed): boolean {
-  return 'kind' in reply && /invalid auth token|auth store is old/.test(reply.message ?? '');
+  return 'kind' in reply && reply.code === 'http_401';
 }

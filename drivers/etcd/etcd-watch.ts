@@ -6,6 +6,7 @@ import { endOfPrefix } from '../key-value.js';
 import { unmeasuredOptions } from '../unmeasured.js';
 import { placeOf } from '../wire/connect-errors.js';
 import type { Login, SecureOptions } from '../wire/login.js';
+import { probeKey } from './etcd-client.js';
 import { type GrpcLibrary, loadGrpc, openChannel } from './grpc-transport.js';
 import type { EtcdReply } from './transport.js';
 
@@ -21,6 +22,8 @@ interface WatchReply extends EtcdReply {
   events?: { kv?: { value?: Buffer; mod_revision?: string } }[];
 }
 
+const silenceMsMin = 500;
+
 export function etcdWatch(accessOf: AccessOf): DeliveryMechanism {
   return {
     topicNoun: 'key prefix',
@@ -33,6 +36,8 @@ class Watcher implements Consumer {
   readonly #options: DriverOptions;
   readonly #inbox: Inbox;
   readonly #accessOf: AccessOf;
+  /** A member is asked after this much silence, and has as long to answer. Together that is a producer's timeout. */
+  readonly #silenceMs: number;
   #attempts = 0;
   /** Zero means the store's current revision. */
   #nextRevision = 0;
@@ -42,6 +47,7 @@ class Watcher implements Consumer {
 
   constructor(options: DriverOptions, inbox: Inbox, accessOf: AccessOf) {
     this.#options = unmeasuredOptions(options);
+    this.#silenceMs = Math.max(silenceMsMin, options.timeoutMs / 2);
     this.#inbox = inbox;
     this.#accessOf = accessOf;
   }
@@ -82,7 +88,20 @@ class Watcher implements Consumer {
     });
   }
 
-  #watch({ grpc, methods }: GrpcLibrary, token: string): Promise<void> {
+  /** HTTP/2 pings would be too slow for this: etcd disconnects a client that sends more than one in 5 s. */
+  #isHanging({ grpc, methods }: GrpcLibrary): Promise<boolean> {
+    const { path, requestSerialize: encode, responseDeserialize: decode } = methods.Range;
+    const body = { key: probeKey, serializable: true };
+    const deadline = Date.now() + this.#silenceMs;
+    return new Promise((resolve) => {
+      this.#client!.makeUnaryRequest(path, encode, decode, body, { deadline }, (error) =>
+        resolve(error?.code === grpc.status.DEADLINE_EXCEEDED),
+      );
+    });
+  }
+
+  #watch(library: GrpcLibrary, token: string): Promise<void> {
+    const { grpc, methods } = library;
     const { path, requestSerialize, responseDeserialize } = methods.Watch;
     const metadata = new grpc.Metadata();
     if (token !== '') metadata.set('token', token);
@@ -96,18 +115,25 @@ class Watcher implements Consumer {
         const was = state;
         state = 'ended';
         clearTimeout(timer);
+        clearTimeout(silence);
         call.cancel();
         if (was === 'opening') reject(new Error(reason));
         if (was === 'open' && !this.#isClosed) this.#inbox.disconnected(reason);
       };
       const timer = setTimeout(end, this.#options.timeoutMs, 'no reply in time');
+      const silence = setTimeout(async () => {
+        const revision = this.#nextRevision;
+        const isHanging = state === 'open' && !this.#isClosed && (await this.#isHanging(library));
+        if (isHanging && revision === this.#nextRevision) end('the etcd member stopped replying');
+        else if (state !== 'ended') silence.refresh();
+      }, this.#silenceMs).unref();
       call.on('error', ({ message }) => end(message));
       call.on('end', () => end('etcd ended the watch'));
       call.on('data', (reply: WatchReply) => {
         if (state === 'ended') return;
+        silence.refresh();
         this.#read(reply);
-        if (reply.canceled)
-          end(reply.cancel_reason || 'etcd compacted revisions that the watch had not read');
+        if (reply.canceled) end(reply.cancel_reason || 'etcd cancelled the watch');
         else if (reply.created) {
           state = 'open';
           clearTimeout(timer);
@@ -123,7 +149,10 @@ class Watcher implements Consumer {
 
   #read({ header, created, compact_revision = '0', events = [] }: WatchReply): void {
     if (created && this.#nextRevision === 0) this.#nextRevision = Number(header?.revision ?? 0) + 1;
-    this.#nextRevision = Math.max(this.#nextRevision, Number(compact_revision));
+    if (Number(compact_revision) > this.#nextRevision) {
+      this.#nextRevision = Number(compact_revision);
+      this.#inbox.discarded('etcd compacted revisions that the watch had not read');
+    }
     for (const { kv: { value, mod_revision } = {} } of events) {
       this.#nextRevision = Number(mod_revision) + 1;
       if (value !== undefined) this.#inbox.received(value, 0, value.length);

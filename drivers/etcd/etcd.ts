@@ -3,7 +3,7 @@
 // See docs/reference/drivers/etcd.md.
 
 import * as z from 'zod';
-import type { Outcome } from '../../bench/config/driver.js';
+import type { DriverOptions, Outcome, WorkerOptions } from '../../bench/config/driver.js';
 import { parseCounter } from '../../bench/verify/index.js';
 import { sharedStores } from '../embedded/shared-store.js';
 import {
@@ -16,10 +16,11 @@ import {
   readSettings,
   scanLength,
 } from '../key-value.js';
-import { withRetries } from '../unmeasured.js';
+import { temporaryErrors, withRetries } from '../unmeasured.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { type Login, loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
-import { installedTransport, speaksOnlyHttp1 } from './default-transport.js';
+import { scanEnd } from '../wire/scan-end.js';
+import { installedTransport, needsGateway } from './default-transport.js';
 import { EtcdClient, type EtcdCluster, etcdCluster, isServing, probeKey } from './etcd-client.js';
 import { etcdWatch } from './etcd-watch.js';
 import { gatewayTransports } from './gateway-transport.js';
@@ -44,13 +45,14 @@ export const etcdDriver = keyValueDriver({
   operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
   atomicOperations: ['cas', 'incr'],
   defaultEndpoint: '127.0.0.1:2379',
+  // 401 is an expired token, which the next request replaces. A wrong password is 400.
+  isTemporary: temporaryErrors('http_401', 'http_429', 'http_502', 'http_503', 'http_504', 'contention'),
   logsIn: true,
   check: ({ options }) => readSettings('etcd', settingsSchema, options),
-  async resolveSettings(given, [endpoint]) {
+  async resolveSettings(given, endpoints) {
     const { transport, tls } = readSettings('etcd', settingsSchema, { settings: given });
-    if (given.transport !== undefined || transport === 'gateway' || endpoint === undefined)
-      return { transport, ...given };
-    const isGateway = await speaksOnlyHttp1({ ...endpoint, secure: await secureOptionsOf(tls) });
+    if (given.transport !== undefined || transport === 'gateway') return { transport, ...given };
+    const isGateway = await needsGateway(endpoints, await secureOptionsOf(tls));
     return { ...given, transport: isGateway ? 'gateway' : transport };
   },
   delivery: {
@@ -83,7 +85,7 @@ export const etcdDriver = keyValueDriver({
       throw error;
     }
     return {
-      operations: operationsOn(client, serializable, options.resent),
+      operations: operationsOn(client, serializable, options),
       maintenance: maintenanceOf(client, options.endpoints.map(placeOf).join(', ')),
       cancel: () => client.transport.cancel(),
       close,
@@ -110,8 +112,9 @@ async function checkMember(
 function operationsOn(
   client: EtcdClient,
   serializable: boolean,
-  resent?: () => void,
+  options: DriverOptions & Pick<WorkerOptions, 'resent'>,
 ): KeyValueStore['operations'] {
+  const end = scanEnd(options) ?? lastKey;
   const range = async (body: object): Promise<Outcome> => {
     const reply = await client.send('Range', serializable ? { ...body, serializable } : body);
     if ('kind' in reply) return reply;
@@ -130,7 +133,7 @@ function operationsOn(
       if ('kind' in reply) return reply;
       return { kind: 'ok', ...(Number(reply.deleted ?? 0) === 0 ? { deletion: null } : deletionAt(reply)) };
     },
-    scan: (key, drawValue) => range({ key, range_end: lastKey, limit: scanLength(drawValue()) }),
+    scan: (key, drawValue) => range({ key, range_end: end, limit: scanLength(drawValue()) }),
     cas: async (key, drawValue, expected) => {
       const unchanged = expected
         ? { target: 'VALUE', value: expected }
@@ -138,7 +141,7 @@ function operationsOn(
       const reply = await client.send('Txn', putIf(key, unchanged, drawValue()));
       return 'kind' in reply ? reply : { kind: reply.succeeded === true ? 'ok' : 'mismatch' };
     },
-    incr: (key) => increment(client, key, resent),
+    incr: (key) => increment(client, key, options.resent),
   };
 }
 

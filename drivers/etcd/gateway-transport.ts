@@ -8,6 +8,7 @@ import {
   type EtcdTransports,
   isDefiniteGrpcError,
   type TransportOptions,
+  withUniformCode,
 } from './transport.js';
 
 const paths: Record<EtcdMethod, string> = {
@@ -66,7 +67,12 @@ function readReply({ status, body }: HttpResponse): EtcdReply | Failed {
     const detail = text.slice(0, 200).trim();
     const definite =
       typeof reply?.code === 'number' ? isDefiniteGrpcError(reply.code, text) : isDefiniteStatus(status);
-    return { kind: 'failed', code, definite, message: `status ${status}${detail && `: ${detail}`}` };
+    return withUniformCode({
+      kind: 'failed',
+      code,
+      definite,
+      message: `status ${status}${detail && `: ${detail}`}`,
+    });
   }
   if (reply?.header !== undefined) return withBuffers(reply);
   const message = /^\s*</.test(text) ? 'the reply is an HTML page' : 'the reply has no etcd response header';

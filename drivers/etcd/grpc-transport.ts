@@ -20,6 +20,7 @@ import {
   type EtcdTransports,
   isDefiniteGrpcError,
   type TransportOptions,
+  withUniformCode,
 } from './transport.js';
 
 type Grpc = typeof import('@grpc/grpc-js');
@@ -155,7 +156,7 @@ class GrpcTransport implements EtcdTransport {
         { deadline: Date.now() + Math.min(timeoutMs, timeoutMsMax) },
         (error, reply) => {
           this.#calls.delete(call);
-          const ended = error === null ? reply! : failureOf(error, grpc);
+          const ended = error === null ? reply! : withUniformCode(failureOf(error, grpc));
           if ('kind' in ended && ended.code === 'timeout') this.#channels.replace(member, client);
           resolve(ended);
         },

@@ -47,6 +47,16 @@ export interface TransportOptions {
   readonly secure: SecureOptions | undefined;
 }
 
+/** Gives one code to errors whose gRPC code depends on etcd's version, or on whose timer fired first. */
+export function withUniformCode(failure: Failed): Failed {
+  const { message = '' } = failure;
+  if (/context deadline exceeded|etcdserver: request timed out/.test(message))
+    return { ...failure, code: 'timeout', definite: false };
+  if (/rpc not supported for learner/.test(message)) return { ...failure, code: 'http_503', definite: true };
+  if (/invalid auth token|auth store is old/.test(message)) return { ...failure, code: 'http_401' };
+  return failure;
+}
+
 const grpc = { invalidArgument: 3, permissionDenied: 7, resourceExhausted: 8, unauthenticated: 16 };
 
 /**

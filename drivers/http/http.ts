@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { defineDriver } from '../../bench/config/driver.js';
 import { readSettings } from '../key-value.js';
+import { temporaryErrors } from '../unmeasured.js';
 import { loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
 import { exchangesOf, httpOperations } from './operations.js';
 import { checkHeader, type Headers } from './request.js';
@@ -21,6 +22,7 @@ export const httpDriver = defineDriver({
   description: 'GET, PUT and DELETE requests to an HTTP server',
   operations: httpOperations,
   defaultEndpoint: '127.0.0.1:8098',
+  isTemporary: temporaryErrors('http_408', 'http_429', 'http_502', 'http_503', 'http_504'),
   logsIn: true,
   takesCommands: true,
   check(context) {

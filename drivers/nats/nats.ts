@@ -24,7 +24,7 @@ import {
   readSettings,
   reconnectPauseMs,
 } from '../key-value.js';
-import { unmeasuredOptions } from '../unmeasured.js';
+import { temporaryErrors, unmeasuredOptions } from '../unmeasured.js';
 import {
   clientCertificateHint,
   foreignMessage,
@@ -59,6 +59,16 @@ export const natsDriver = keyValueDriver({
   description: 'get, put and delete on a NATS KV bucket; needs the package @nats-io/kv',
   operations: ['get', 'put', 'delete', 'get_own_puts'],
   defaultEndpoint: '127.0.0.1:4222',
+  // While a stream elects a leader nobody responds, which the client reports under several names.
+  isTemporary: temporaryErrors(
+    'nats_503',
+    'nats_10008',
+    'JetStreamNotEnabled',
+    'RequestError',
+    'NoResponders',
+    'ConnectionError',
+    'ClosedConnectionError',
+  ),
   logsIn: true,
   check: ({ options }) => readSettings('nats', settingsSchema, options),
   delivery: { watch: natsWatch({ open: openStore, nameOf: natsKeyOf }) },
@@ -79,7 +89,7 @@ async function openStore(workerId: number, options: DriverOptions): Promise<KeyV
     const opened = await connect(endpoints, settings, options);
     connection = opened;
     const admin = new Kvm(opened);
-    const hasDirect = await prepareBucket(admin, {
+    const { hasDirect, ttlMs } = await prepareBucket(admin, {
       server: placeOf(endpoint),
       workerId,
       settings,
@@ -91,8 +101,16 @@ async function openStore(workerId: number, options: DriverOptions): Promise<KeyV
     return {
       bucket,
       connection: opened,
+      async lastRevision(pattern) {
+        const { streams } = await measured.js.jetstreamManager(false);
+        const subject = `$KV.${settings.bucket}.${pattern}`;
+        return (await streams.getMessage(`KV_${settings.bucket}`, { last_by_subj: subject }))?.seq ?? 0;
+      },
       operations: operationsOn(bucket, opened),
-      maintenance: maintenanceOf(admin, await admin.open(settings.bucket, { allow_direct }), settings.bucket),
+      maintenance: {
+        ...maintenanceOf(admin, await admin.open(settings.bucket, { allow_direct }), settings.bucket),
+        ttlMs,
+      },
       close: () => opened.close(),
     };
   } catch (error) {
@@ -221,11 +239,11 @@ interface BucketOptions {
 
 const streamNotFound = 10_059;
 
-/** Creates the bucket if it is missing. Returns whether it allows direct reads, which any replica may answer. */
+/** Creates the bucket if it is missing. Direct reads are those that any replica may answer. */
 async function prepareBucket(
   kvm: Kvm,
   { server, workerId, settings, isDryRun }: BucketOptions,
-): Promise<boolean> {
+): Promise<{ hasDirect: boolean; ttlMs: number | undefined }> {
   const { bucket: name, storage, replicas } = settings;
   const status = async () => (await kvm.open(name)).status();
   const exists = (): Promise<boolean> =>
@@ -253,7 +271,8 @@ async function prepareBucket(
         `the bucket ${name} already exists with ${setting}=${actual[setting]}, not ${wanted}; use another bucket, or remove the setting`,
       );
   }
-  return actual.streamInfo.config.allow_direct === true;
+  const { allow_direct, max_age: ageNsMax } = actual.streamInfo.config;
+  return { hasDirect: allow_direct === true, ttlMs: ageNsMax > 0 ? ageNsMax / 1e6 : undefined };
 }
 
 const connectionLost: Failed = {

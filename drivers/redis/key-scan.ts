@@ -19,6 +19,7 @@ import { foundKeysMax } from '../key-value.js';
 import { withRetries } from '../unmeasured.js';
 import { askServer, NoAnswerError, type ServerAccess } from './resp/ask-server.js';
 import { ErrorReply } from './resp/reply-value.js';
+import { isTemporaryRespError } from './resp/temporary-errors.js';
 
 /** The COUNT argument of SCAN. */
 const pageKeys = 1000;
@@ -29,10 +30,6 @@ const deletesAtOnce = 128;
  * times.
  */
 const passesMax = 10;
-
-/** The codes of failures that pass when a connection is reopened, a failover ends or the server is less busy. */
-const transient =
-  /^(connection_closed|not_connected|LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|UNAVAILABLE)$/;
 
 const rightsHint = '--clean-up needs permission to run SCAN and UNLINK';
 
@@ -72,7 +69,7 @@ export async function openKeyScan({
     findKeys: (prefix) =>
       withRetries(
         () => firstKeys(sender, prefix),
-        ({ cause }) => transient.test(String(cause)),
+        ({ cause }) => isTemporaryRespError(String(cause)),
       ),
     async deleteKeys(prefix) {
       let deleted = 0;

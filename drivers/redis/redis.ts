@@ -21,7 +21,6 @@ import { findCluster } from './cluster/find-cluster.js';
 import { UnreachableMasterError } from './cluster/nodes.js';
 import { openClusterSession } from './cluster/session.js';
 import { redisMechanisms } from './consume/mechanisms.js';
-import { topicServers } from './consume/topic-servers.js';
 import { followCursors } from './follow-cursors.js';
 import { openIndexedSession } from './indexed-session.js';
 import { openKeyScan, supportsScan, together } from './key-scan.js';
@@ -29,6 +28,7 @@ import { addressMapSetting, type GroupAccess } from './resp/address-map.js';
 import { checkConnectionCommands } from './resp/connection-commands.js';
 import { isDefiniteRedisError } from './resp/error-effects.js';
 import { openRespSession, respOperations } from './resp/session.js';
+import { isTemporaryRespError } from './resp/temporary-errors.js';
 import { type SentinelSettings, Sentinels } from './sentinel/sentinels.js';
 import { openSentinelSession } from './sentinel/session.js';
 
@@ -53,11 +53,12 @@ export const redisDriver = defineDriver({
   atomicOperations: ['cas', 'incr'],
   defaultEndpoint: '127.0.0.1:6379',
   logsIn: true,
+  isTemporary: isTemporaryRespError,
   takesCommands: true,
   takesConnectionCount: true,
   ttlLimits: { stepMs: 1 },
   scanIndexKey: 'rkv:scan-index',
-  delivery: redisMechanisms(async (options) => topicServers(options.endpoints, await settingsOf(options))),
+  delivery: redisMechanisms(settingsOf),
   check: (context) =>
     checkConnectionCommands(context, readSettings('redis', redisSettings, context.options).database),
   async openTicketed(context) {

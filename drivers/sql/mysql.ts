@@ -3,6 +3,8 @@
 // semantics.
 import { keySlot, valueSlot } from '../../bench/workload/custom-commands/command-template.js';
 import { foundKeysMax, readSettings } from '../key-value.js';
+import { temporaryErrors } from '../unmeasured.js';
+import { scanEnd } from '../wire/scan-end.js';
 import { endpointFromEnvironment } from './login-socket.js';
 import { mysqlConnector, mysqlSettings } from './mysql-client.js';
 import { MysqlProtocol } from './mysql-protocol.js';
@@ -17,6 +19,8 @@ export const mysqlDriver = tableDriver({
   name: 'mysql',
   description: 'rows of a MySQL or MariaDB table, or any SQL statement; needs the package mysql2',
   defaultEndpoint: endpointFromEnvironment(process.env.MYSQL_HOST, process.env.MYSQL_TCP_PORT, 3306),
+  // These are lock conflicts, a shutdown, a killed connection, and a Galera node that is not ready.
+  isTemporary: temporaryErrors('1205', '1213', '1053', '1927', '1047'),
   dialect: 'mysql',
   settings: mysqlSettings,
   async store(options) {
@@ -24,7 +28,7 @@ export const mysqlDriver = tableDriver({
     const table = { database: settings.database ?? ownDatabase, name: settings.table };
     return {
       connect: await mysqlConnector(settings, options.timeoutMs),
-      statements: (lengthSlot) => ownStatements(qualifiedName(table), lengthSlot),
+      statements: (lengthSlot) => ownStatements(qualifiedName(table), lengthSlot, scanEnd(options)),
       atomicStatements: (expectedSlot) => atomicStatements(qualifiedName(table), expectedSlot),
       isReplica: 'SELECT @@read_only = 1 AS found',
       queries: maintenanceQueries(table),
@@ -42,8 +46,13 @@ function qualifiedName({ database, name }: Table): string {
   return [database, name].map((part) => `\`${part.replaceAll('`', '``')}\``).join('.');
 }
 
-function ownStatements(table: string, lengthSlot: number): Readonly<Record<string, SqlTemplate>> {
+function ownStatements(
+  table: string,
+  lengthSlot: number,
+  end: Buffer | undefined,
+): Readonly<Record<string, SqlTemplate>> {
   const get = [`SELECT value FROM ${table} WHERE \`key\` = `, keySlot];
+  const below = end === undefined ? '' : ` AND \`key\` < X'${end.toString('hex')}'`;
   const conflict = ') ON DUPLICATE KEY UPDATE value = VALUES(value)';
   return {
     get,
@@ -53,7 +62,7 @@ function ownStatements(table: string, lengthSlot: number): Readonly<Record<strin
     scan: [
       `SELECT \`key\`, value FROM ${table} WHERE \`key\` >= `,
       keySlot,
-      ' ORDER BY `key` LIMIT ',
+      `${below} ORDER BY \`key\` LIMIT `,
       lengthSlot,
     ],
   };

@@ -5,6 +5,8 @@
 import type { DriverOptions } from '../../bench/config/driver.js';
 import { keySlot, valueSlot } from '../../bench/workload/custom-commands/command-template.js';
 import { foundKeysMax, readSettings } from '../key-value.js';
+import { temporaryErrors } from '../unmeasured.js';
+import { scanEnd } from '../wire/scan-end.js';
 import { endpointFromEnvironment } from './login-socket.js';
 import { postgresConnector, postgresSettings } from './postgres-client.js';
 import { PostgresProtocol } from './postgres-protocol.js';
@@ -16,6 +18,8 @@ export const postgresDriver = tableDriver({
   name: 'postgres',
   description: 'rows of a PostgreSQL table, or any SQL statement; needs the package pg',
   defaultEndpoint: endpointFromEnvironment(process.env.PGHOST, process.env.PGPORT, 5432),
+  // These are conflicts, lock timeouts, a restart, and a pooler that lost its server.
+  isTemporary: temporaryErrors('40001', '40P01', '55P03', '57P01', '57P02', '57P03', '08006'),
   dialect: 'sql',
   settings: postgresSettings,
   async store(options) {
@@ -31,7 +35,7 @@ export const postgresDriver = tableDriver({
       otherHosts: settings.fallbackHosts,
       atomicStatements: (expectedSlot) =>
         atomicStatements(`"${settings.table}"`, expectedSlot, settings.incrTransaction),
-      statements: (lengthSlot) => ownStatements(`"${settings.table}"`, lengthSlot),
+      statements: (lengthSlot) => ownStatements(`"${settings.table}"`, lengthSlot, scanEnd(options)),
       queries: maintenanceQueries(settings.table),
       protocol: (connection, statements, replies) => new PostgresProtocol(connection, statements, replies),
     };
@@ -50,16 +54,34 @@ export async function askPostgres(options: DriverOptions, query: string): Promis
   }
 }
 
-function ownStatements(table: string, lengthSlot: number): Readonly<Record<string, SqlTemplate>> {
+function ownStatements(
+  table: string,
+  lengthSlot: number,
+  end: Buffer | undefined,
+): Readonly<Record<string, SqlTemplate>> {
   const get = [`SELECT value FROM ${table} WHERE key = `, keySlot];
+  const below = end === undefined ? '' : ` AND key < ${untypedLiteral(end)}`;
   const conflict = ') ON CONFLICT (key) DO UPDATE SET value = EXCLUDED.value';
   return {
     get,
     get_own_puts: get,
     put: [`INSERT INTO ${table} (key, value) VALUES (`, keySlot, ', ', valueSlot, conflict],
     delete: [`DELETE FROM ${table} WHERE key = `, keySlot],
-    scan: [`SELECT key, value FROM ${table} WHERE key >= `, keySlot, ' ORDER BY key LIMIT ', lengthSlot],
+    scan: [
+      `SELECT key, value FROM ${table} WHERE key >= `,
+      keySlot,
+      `${below} ORDER BY key LIMIT `,
+      lengthSlot,
+    ],
   };
+}
+
+/** Writes bytes in bytea's escape format, which a key column of type text accepts too. */
+function untypedLiteral(bytes: Buffer): string {
+  const text = bytes
+    .toString('latin1')
+    .replace(/[^ -~]|['\\]/g, (byte) => `\\\\${byte.charCodeAt(0).toString(8).padStart(3, '0')}`);
+  return `E'${text}'`;
 }
 
 function atomicStatements(

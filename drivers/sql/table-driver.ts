@@ -29,7 +29,7 @@ interface SqlStore extends Pick<SqlWorkerOptions, 'connect' | 'protocol'> {
   readonly otherHosts?: readonly SqlEndpoint[] | undefined;
 }
 
-interface TableDriver extends Pick<Driver, 'name' | 'description' | 'defaultEndpoint'> {
+interface TableDriver extends Pick<Driver, 'name' | 'description' | 'defaultEndpoint' | 'isTemporary'> {
   readonly dialect: SqlDialect;
   readonly settings: z.ZodObject;
   store(options: DriverOptions): Promise<SqlStore>;

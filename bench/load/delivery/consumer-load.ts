@@ -9,7 +9,7 @@ import { type Acknowledged, DeliveryTracker } from '../../verify/delivery/delive
 import { LoadLoop } from '../load-loop.js';
 import { driverOptionsOf, type LoadParts, type OpenLoad, openingMax } from '../open-load.js';
 import { WindowRecorder } from '../window-recorder.js';
-import { stamp, stampMark } from './message-stamp.js';
+import { sizeCheck, stamp, stampMark } from './message-stamp.js';
 
 const resubscribePauseMs = 100;
 const drainCheckMs = 20;
@@ -35,6 +35,8 @@ class ConsumerLoad implements OpenLoad {
   readonly #consumers: readonly Consumer[];
   readonly #acknowledged: Acknowledged = new Map();
   readonly #events = { foreign: 0, disconnects: 0, disconnectReason: '' };
+  /** Why each consumer that is still away could not subscribe again. */
+  readonly #refusals = new Map<number, string>();
   /** Whether other threads take messages from the same queues, so that this one cannot tell when all have arrived. */
   readonly #sharesQueue: boolean;
   #producersLeft: number;
@@ -66,6 +68,11 @@ class ConsumerLoad implements OpenLoad {
         ...{ topic: names[topics[worker]!]!, group, workerId },
         received: (source, start, end) => this.#receive(worker, source, start, end),
         disconnected: (reason) => void this.#resubscribe(worker, reason),
+        discarded: (reason) => {
+          this.#tracker.discarded(worker);
+          // This explains more than the disconnect that led to it.
+          this.#events.disconnectReason = reason;
+        },
       }),
     );
   }
@@ -95,7 +102,8 @@ class ConsumerLoad implements OpenLoad {
   flush(): void {}
 
   facts(): ReturnType<OpenLoad['facts']> {
-    return { consumed: { receipts: this.#tracker.receipts, ...this.#events } };
+    const [disconnectReason = this.#events.disconnectReason] = this.#refusals.values();
+    return { consumed: { receipts: this.#tracker.receipts, ...this.#events, disconnectReason } };
   }
 
   async close(): Promise<void> {
@@ -129,7 +137,7 @@ class ConsumerLoad implements OpenLoad {
     const loop = this.#loop;
     const { plan } = this.#parts;
     if (loop.isEnded) return;
-    const isStamped = end - start >= stamp.bytes && source.readUInt32LE(start + stamp.mark) === stampMark;
+    const isStamped = end - start >= stamp.bytes && source.readUInt16LE(start + stamp.mark) === stampMark;
     const producer = isStamped ? source.readUInt32LE(start + stamp.producer) : Number.POSITIVE_INFINITY;
     if (producer >= plan.delivery!.producerWorkers) {
       this.#events.foreign++;
@@ -138,6 +146,7 @@ class ConsumerLoad implements OpenLoad {
     loop.readClock();
     this.#receivedUs = loop.nowUs;
     if (!this.#tracker.receive(worker, producer, source.readDoubleLE(start + stamp.sequence))) return;
+    if (source.readUInt16LE(start + stamp.size) !== sizeCheck(end - start)) this.#tracker.receipts.damaged++;
     // Another agent's clock may be ahead of this one.
     const dueUs = source.readDoubleLE(start + stamp.dueUs);
     const nowUs = Math.max(loop.nowUs, dueUs);
@@ -154,9 +163,11 @@ class ConsumerLoad implements OpenLoad {
       await sleep(resubscribePauseMs);
       if (this.#isClosed) return;
       try {
-        return await this.#consumers[worker]!.subscribe();
-      } catch {
-        // The messages that this consumer misses in the meantime are counted.
+        await this.#consumers[worker]!.subscribe();
+        this.#refusals.delete(worker);
+        return;
+      } catch (error) {
+        this.#refusals.set(worker, reasonOf(error));
       }
     }
   }

@@ -14,7 +14,7 @@ import { addNumber } from '../../verify/delivery/ranges.js';
 import type { LoadPlan } from '../load-plan.js';
 import type { PromiseLoopOptions } from '../promise-loop.js';
 import type { Workload } from '../workload.js';
-import { stamp, stampMark } from './message-stamp.js';
+import { sizeCheck, stamp, stampMark } from './message-stamp.js';
 
 export class Producer {
   readonly #acknowledged: Acknowledged;
@@ -102,7 +102,8 @@ export class Producer {
     const topic = keyIntegers[worker]! - 1;
     this.#topic[worker] = topic;
     this.#sequence[worker] = this.#counts[topic * this.#topic.length + worker]!++;
-    buffer.writeUInt32LE(stampMark, stamp.mark);
+    buffer.writeUInt16LE(stampMark, stamp.mark);
+    buffer.writeUInt16LE(sizeCheck(length), stamp.size);
     buffer.writeUInt32LE(this.#plan.workerIds[worker]! - 1, stamp.producer);
     buffer.writeDoubleLE(this.#sequence[worker]!, stamp.sequence);
     buffer.writeDoubleLE(this.#dueUs(), stamp.dueUs);

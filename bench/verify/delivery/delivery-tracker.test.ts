@@ -15,19 +15,24 @@ function rangesOf(numbers: Iterable<number>): Ranges {
   return ranges;
 }
 
+/** In a list of messages, this is the store's notice that it has discarded the next ones. */
+const notice = -1;
+
 /** Each list of `threads` is what the only consumer of a thread received. */
 function settle(
   promises: DeliveryPromises,
   acknowledged: number[],
   threads: number[][],
-  { isDisconnected = false, isBehind = false, limit = 1000 } = {},
+  { isDisconnected = false, isBehind = false, limit = 1000, damaged = 0 } = {},
 ) {
   const shape = { promises, producers: 1 };
   const receipts = threads.map((sequences) => {
     const tracker = new DeliveryTracker(shape, [0], limit);
-    for (const sequence of sequences) tracker.receive(0, 0, sequence);
+    for (const sequence of sequences)
+      if (sequence === notice) tracker.discarded(0);
+      else tracker.receive(0, 0, sequence);
     if (isDisconnected) tracker.disconnected(0);
-    return { ...tracker.receipts, isBehind };
+    return { ...tracker.receipts, isBehind, damaged };
   });
   const counts = countDeliveries(shape, new Map([[0, rangesOf(acknowledged)]]), receipts);
   const delivery = { group: 'in', from: 'out', via: 'it', promises, counts, foreign: 0, disconnects: 0 };
@@ -70,6 +75,9 @@ test.each([
   ['a queue is still busy', stream, [0, 2], { isBehind: true }, { lost: 0, outcome: 'inconclusive' }],
   ['a stream repeats', stream, [0, 1, 1, 2], {}, { duplicated: 1, outcome: 'passed' }],
   ['a channel repeats', pubsub, [0, 1, 1, 2], {}, { outcome: 'failed', required: true }],
+  ['a gap was announced', watch, [0, notice, 2], {}, { lost: 1, discarded: 1, required: false }],
+  ['another gap was announced', watch, [notice, 0, 2], {}, { lost: 1, outcome: 'failed', required: true }],
+  ['a message is cut', pubsub, [0, 1, 2], { damaged: 1 }, { outcome: 'failed', required: true }],
   ['two swap', pubsub, [1, 0, 2], {}, { outOfOrder: 1, outcome: 'failed', required: true }],
   ['the record is full', watch, [0, 2, 1], { limit: 0 }, { outcome: 'inconclusive' }],
 ] as const)('%s', (_, promises, got, options, expected) => {

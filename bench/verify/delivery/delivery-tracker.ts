@@ -2,7 +2,7 @@
 // topic, and has one in flight at a time, so a store that keeps order delivers them in that order.
 // Invariant: a message that is missing counts as lost only if it can no longer arrive, and never as received.
 import type { DeliveryCounts, DeliveryPromises } from '../../../results/delivery.js';
-import { addNumber, endOf, type Ranges, sharedSize, sizeOf, union } from './ranges.js';
+import { addNumber, endOf, gapsAt, type Ranges, sharedSize, sizeOf, union } from './ranges.js';
 
 /** The sequence numbers that the store acknowledged, by `sourceOf`. */
 export type Acknowledged = Map<number, Ranges>;
@@ -19,12 +19,15 @@ interface Audience {
   readonly seen: Ranges[];
   readonly late: (Ranges | undefined)[];
   wasDisconnected: boolean;
+  /** By producer: the first number of each gap that the store announced. */
+  readonly discardedFrom: (number[] | undefined)[];
 }
 
 /** One thread's record. It is plain data. */
 export interface Receipts {
   readonly audiences: readonly Audience[];
   duplicated: number;
+  damaged: number;
   /** The record has reached its limit, and ignores further messages. */
   isFull: boolean;
   /** Messages were still arriving when the drain ended. */
@@ -54,14 +57,20 @@ export class DeliveryTracker {
       const key = shape.promises.audience === 'every' ? consumer : topic;
       if (!audiences.has(key)) {
         const seen = Array.from({ length: shape.producers }, (): Ranges => []);
-        audiences.set(key, { topic, seen, late: [], wasDisconnected: false });
+        audiences.set(key, { topic, seen, late: [], discardedFrom: [], wasDisconnected: false });
       }
       return audiences.get(key)!;
     });
     this.#shape = shape;
     this.#highest = new Float64Array(topics.length * shape.producers);
     this.#numbersLeft = 2 * (limit + audiences.size * shape.producers);
-    this.receipts = { audiences: [...audiences.values()], duplicated: 0, isFull: false, isBehind: false };
+    this.receipts = {
+      audiences: [...audiences.values()],
+      duplicated: 0,
+      damaged: 0,
+      isFull: false,
+      isBehind: false,
+    };
   }
 
   /** Returns false for a duplicate. */
@@ -83,6 +92,15 @@ export class DeliveryTracker {
 
   disconnected(consumer: number): void {
     this.#audienceOf[consumer]!.wasDisconnected = true;
+  }
+
+  /** The store has said that it no longer has this consumer's next messages. */
+  discarded(consumer: number): void {
+    const { seen, discardedFrom } = this.#audienceOf[consumer]!;
+    for (const [producer, got] of seen.entries()) {
+      discardedFrom[producer] ??= [];
+      if (discardedFrom[producer].at(-1) !== endOf(got)) discardedFrom[producer].push(endOf(got));
+    }
   }
 
   /** Whether waiting longer could not bring any of these messages. */
@@ -118,6 +136,8 @@ export function countDeliveries(
   };
   for (const ranges of acknowledged.values()) counts.sent += sizeOf(ranges);
   for (const { duplicated } of threads) counts.duplicated += duplicated;
+  const damaged = threads.reduce((sum, thread) => sum + thread.damaged, 0);
+  if (damaged > 0) counts.damaged = damaged;
   const isQueue = promises.audience === 'one';
   const parts = threads.flatMap(({ audiences, isBehind }) => audiences.map((one) => ({ ...one, isBehind })));
   const whole = isQueue
@@ -140,6 +160,9 @@ export function countDeliveries(
       counts.received += received;
       counts[promises.times === 'latest' ? 'skipped' : 'lost'] += gone;
       counts.outstanding += missing - gone;
+      const starts = same.flatMap(({ discardedFrom }) => discardedFrom[producer] ?? []);
+      const discarded = Math.min(gone, sharedSize(due, gapsAt(got, starts)));
+      if (discarded > 0) counts.discarded = (counts.discarded ?? 0) + discarded;
       counts.unacknowledged += sizeOf(got) - received;
       counts.duplicated -= sizeOf(got);
       for (const { seen, late } of same) {

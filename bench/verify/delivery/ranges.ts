@@ -39,6 +39,16 @@ export function sharedSize(a: Ranges, b: Ranges): number {
   return size;
 }
 
+/** Returns the gaps before and between the ranges that begin at one of `starts`. */
+export function gapsAt(ranges: Ranges, starts: readonly number[]): Ranges {
+  const gaps: Ranges = [];
+  for (let at = 0; at < ranges.length; at += 2) {
+    const from = ranges[at - 1] ?? 0;
+    if (starts.includes(from)) gaps.push(from, ranges[at]!);
+  }
+  return gaps;
+}
+
 export function union(a: Ranges, b: Ranges): Ranges {
   const all: Ranges = [];
   for (let i = 0, j = 0; i < a.length || j < b.length; ) {

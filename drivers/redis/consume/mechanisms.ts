@@ -4,27 +4,33 @@ import { unmeasuredOptions } from '../../unmeasured.js';
 import { askServer } from '../resp/ask-server.js';
 import { commandOf } from '../resp/handshake.js';
 import { ErrorReply } from '../resp/reply-value.js';
-import { type Reading, RespConsumer, type TopicServer } from './resp-consumer.js';
-
-/** Looks up the servers once, and returns a function that picks the one with a topic. */
-type FindServers = (options: DriverOptions) => Promise<(topic: string) => TopicServer>;
+import { type Reading, RespConsumer } from './resp-consumer.js';
+import { type TopicServer, TopicServers, type TopicSettings } from './topic-servers.js';
 
 /** The most entries that a consumer of a stream reads and acknowledges at once. */
 const entriesMax = 100;
 
-export function redisMechanisms(findServers: FindServers): Record<string, DeliveryMechanism> {
-  const locate = sharingLookups(findServers);
+export function redisMechanisms(
+  settingsOf: (options: DriverOptions) => Promise<TopicSettings>,
+): Record<string, DeliveryMechanism> {
+  const shared = new WeakMap<DriverOptions, TopicServers>();
+  const serversOf = (options: DriverOptions): TopicServers => {
+    if (!shared.has(options))
+      shared.set(options, new TopicServers(options.endpoints, () => settingsOf(options)));
+    return shared.get(options)!;
+  };
   const consumerOf =
     (reading: (inbox: Inbox) => Reading): DeliveryMechanism['consumer'] =>
     (options, inbox) =>
       new RespConsumer({
         inbox,
         timeoutMs: unmeasuredOptions(options).timeoutMs,
-        locate: async () => (await locate(options))(inbox.topic),
+        servers: serversOf(options),
         reading: () => reading(inbox),
       });
   const remove = async (options: DriverOptions, topics: readonly string[]): Promise<void> => {
-    const serverOf = await findServers(options);
+    const servers = serversOf(options);
+    const { serverOf } = await servers.find().finally(() => servers.close());
     for (const topic of topics) await removeKey(serverOf(topic), topic, options);
   };
   const channel = { topicNoun: 'channel', promises: { audience: 'every', times: 'at-most-once' } } as const;
@@ -56,19 +62,9 @@ export function redisMechanisms(findServers: FindServers): Record<string, Delive
   };
 }
 
-/** Consumers that subscribe at the same time share one lookup. */
-function sharingLookups(findServers: FindServers): FindServers {
-  const pending = new Map<DriverOptions, ReturnType<FindServers>>();
-  return (options) => {
-    const lookup = pending.get(options) ?? findServers(options).finally(() => pending.delete(options));
-    pending.set(options, lookup);
-    return lookup;
-  };
-}
-
 function subscription(command: string, inbox: Inbox): Reading {
   return {
-    opening: commandOf(command, inbox.topic),
+    opening: [commandOf(command, inbox.topic)],
     closeHint: ', as it does when a subscriber exceeds client-output-buffer-limit',
     read({ bytes, strings, bounds }) {
       // Anything but a message, its channel and its payload says that the channel's slot has moved.
@@ -82,7 +78,8 @@ function subscription(command: string, inbox: Inbox): Reading {
 function blockingPops(inbox: Inbox): Reading {
   const pop = commandOf('BLPOP', inbox.topic, '0');
   return {
-    opening: commandOf('LLEN', inbox.topic),
+    // The server checks the permission before it rejects the timeout, so this neither blocks nor takes a message.
+    opening: [commandOf('LLEN', inbox.topic), commandOf('BLPOP', inbox.topic, '-1')],
     first: () => pop,
     read({ bytes, strings, bounds }) {
       if (strings === 2) inbox.received(bytes, bounds[2]!, bounds[3]!);
@@ -98,7 +95,11 @@ function groupReads(inbox: Inbox): Reading {
   const fresh = commandOf(...read, 'BLOCK', '0', 'STREAMS', topic, '>');
   let next = commandOf(...read, 'STREAMS', topic, '0');
   return {
-    opening: commandOf('XGROUP', 'CREATE', topic, group, '0', 'MKSTREAM'),
+    opening: [
+      commandOf('XGROUP', 'CREATE', topic, group, '0', 'MKSTREAM'),
+      next,
+      commandOf('XACK', topic, group, '0-0'),
+    ],
     first: () => next,
     read({ bytes, strings, bounds, isArray }) {
       if (!isArray) return undefined;

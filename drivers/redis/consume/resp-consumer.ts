@@ -4,19 +4,19 @@ import type { Consumer, Inbox } from '../../../bench/config/driver.js';
 import { withMachineLimit } from '../../../platform/machine-limits.js';
 import { placeOf, unreachableMessage } from '../../wire/connect-errors.js';
 import { openSocket } from '../../wire/open-socket.js';
-import type { NodeEndpoint } from '../cluster/slot-map.js';
-import type { ServerAccess } from '../resp/ask-server.js';
 import { handshakeOf, isRefusal, loginHint } from '../resp/handshake.js';
 import { type Frame, RespFrameReader } from './frame-reader.js';
+import type { TopicServer, TopicServers } from './topic-servers.js';
 
-export interface TopicServer extends NodeEndpoint, ServerAccess {
-  readonly database: number;
-}
+/** A consumer that has received nothing for this long checks whether its server is still a master. */
+const silenceMs = 500;
+/** Another consumer has created the group, or a command that only tests a permission was allowed. */
+const expectedErrors = /^(BUSYGROUP|ERR timeout is negative)/;
 
 /** The dialog on one connection. */
 export interface Reading {
-  /** The consumer is subscribed once this command has been answered. */
-  readonly opening: Buffer;
+  /** The consumer is subscribed once these have been answered. They need every permission that reading does. */
+  readonly opening: readonly Buffer[];
   /** Both return the commands to send next. `read` throws if the subscription has ended. */
   first?(): Buffer;
   read(frame: Frame): Buffer | undefined;
@@ -27,7 +27,7 @@ export interface Reading {
 interface RespConsumerOptions {
   readonly inbox: Inbox;
   readonly timeoutMs: number;
-  locate(): Promise<TopicServer>;
+  readonly servers: TopicServers;
   reading(): Reading;
 }
 
@@ -41,19 +41,42 @@ export class RespConsumer implements Consumer {
   }
 
   async subscribe(): Promise<void> {
-    const server = await this.#options.locate();
-    if (!this.#isClosed) await new Promise<void>((resolve, reject) => this.#open(server, resolve, reject));
+    const { servers, inbox } = this.#options;
+    const { serverOf, masters } = await servers.find();
+    if (this.#isClosed) return;
+    await new Promise<void>((resolve, reject) =>
+      this.#open(serverOf(inbox.topic), masters !== undefined, resolve, reject),
+    );
   }
 
   close(): void {
     this.#isClosed = true;
     this.#socket?.destroy();
+    this.#options.servers.close();
   }
 
-  #open(server: TopicServer, resolve: () => void, reject: (error: Error) => void): void {
+  /** A master that hangs keeps its connections open, so only the other servers can say that it was replaced. */
+  #watchMaster(socket: Socket, place: string, onReplaced: (reason: string) => void): void {
+    let bytesRead = 0;
+    const timer = setInterval(async () => {
+      const isSilent = socket.bytesRead === bytesRead;
+      bytesRead = socket.bytesRead;
+      if (!isSilent) return;
+      const layout = await this.#options.servers.find(silenceMs / 2).catch(() => undefined);
+      if (layout?.masters?.includes(place) === false) onReplaced(`${place} is no longer a master`);
+    }, silenceMs);
+    socket.once('close', () => clearInterval(timer));
+  }
+
+  #open(
+    server: TopicServer,
+    canFailOver: boolean,
+    resolve: () => void,
+    reject: (error: Error) => void,
+  ): void {
     const { inbox, timeoutMs } = this.#options;
     const reading = this.#options.reading();
-    const opening = [...handshakeOf(server.login, server.database), reading.opening];
+    const opening = [...handshakeOf(server.login, server.database), ...reading.opening];
     let unanswered = opening.length;
     let problem: string | undefined;
     const fail = (reason: string): void => {
@@ -62,8 +85,7 @@ export class RespConsumer implements Consumer {
     };
     const reader = new RespFrameReader((frame) => {
       const { error } = frame;
-      // The consumer group exists if another consumer of this run was first.
-      if (error !== undefined && isRefusal(error) && !error.startsWith('BUSYGROUP'))
+      if (error !== undefined && isRefusal(error) && !expectedErrors.test(error))
         throw new Error(`${placeOf(server)} replied ${error}${loginHint(error)}`);
       let next: Buffer | undefined;
       if (unanswered === 0) next = reading.read(frame);
@@ -91,6 +113,7 @@ export class RespConsumer implements Consumer {
       if (unanswered > 0) reject(new Error(problem ?? closed));
       else if (!this.#isClosed) inbox.disconnected(problem ?? `${closed}${reading.closeHint ?? ''}`);
     });
+    if (canFailOver) this.#watchMaster(socket, placeOf(server), fail);
     socket.write(Buffer.concat(opening));
     this.#socket = socket;
   }

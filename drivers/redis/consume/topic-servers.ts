@@ -1,38 +1,95 @@
 // Finds the server that has a topic: the master of its slot, the Sentinels' master, or the only endpoint.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { placeOf } from '../../wire/connect-errors.js';
 import { findCluster } from '../cluster/find-cluster.js';
 import { slotOfText } from '../cluster/key-slot.js';
 import type { NodeEndpoint } from '../cluster/slot-map.js';
 import type { GroupAccess } from '../resp/address-map.js';
+import { turnMs } from '../resp/ask-in-turn.js';
+import type { ServerAccess } from '../resp/ask-server.js';
 import { type SentinelSettings, Sentinels } from '../sentinel/sentinels.js';
-import type { TopicServer } from './resp-consumer.js';
 
-interface Settings extends GroupAccess {
+export interface TopicSettings extends GroupAccess {
   readonly database: number | undefined;
   readonly sentinel: SentinelSettings | undefined;
 }
 
-export async function topicServers(
-  endpoints: readonly NodeEndpoint[],
-  { database = 0, sentinel, login, secure, addressMap }: Settings,
-): Promise<(topic: string) => TopicServer> {
-  const at = ({ host, port }: NodeEndpoint): TopicServer => ({ host, port, login, secure, database });
-  if (sentinel !== undefined) {
-    const sentinels = new Sentinels({ login, secure, addressMap, sentinel, endpoints, onMove: () => {} });
-    const master = await sentinels.master().finally(() => sentinels.close());
-    return () => at(master);
+export interface TopicServer extends NodeEndpoint, ServerAccess {
+  readonly database: number;
+}
+
+export interface Layout {
+  serverOf(topic: string): TopicServer;
+  /** The addresses of all masters, or undefined for a standalone server, which nothing replaces. */
+  readonly masters?: readonly string[];
+}
+
+/** The consumers of a thread share one of these, and with it their lookups. */
+export class TopicServers {
+  readonly #endpoints: readonly NodeEndpoint[];
+  readonly #settings: () => Promise<TopicSettings>;
+  #sentinels: Sentinels | undefined;
+  /** The nodes of the last slot map, which can be asked when the endpoints are down. */
+  #nodes: readonly NodeEndpoint[] = [];
+  #lookup: Promise<Layout> | undefined;
+  #endedMs = 0;
+
+  constructor(endpoints: readonly NodeEndpoint[], settings: () => Promise<TopicSettings>) {
+    this.#endpoints = endpoints;
+    this.#settings = settings;
   }
-  const cluster = await findCluster(endpoints, { login, secure, addressMap });
-  if (cluster === undefined) {
-    if (new Set(endpoints.map(placeOf)).size > 1)
-      throw new Error('the endpoints are separate servers, which share no messages; name only one');
-    return () => at(endpoints[0]!);
+
+  /** Shares a lookup that is in flight, or that ended less than `ageMsMax` ago. */
+  find(ageMsMax = 0): Promise<Layout> {
+    if (this.#lookup === undefined || performance.now() - this.#endedMs >= ageMsMax) {
+      this.#endedMs = Number.POSITIVE_INFINITY;
+      this.#lookup = this.#lookUp().finally(() => {
+        this.#endedMs = performance.now();
+      });
+    }
+    return this.#lookup;
   }
-  return (topic) => {
-    const slot = slotOfText(topic);
-    const shard = cluster.shards.find(({ ranges }) =>
-      ranges.some(([from, to]) => from <= slot && slot <= to),
-    );
-    return at(shard?.master ?? cluster.from);
-  };
+
+  close(): void {
+    this.#sentinels?.close();
+    this.#sentinels = undefined;
+  }
+
+  async #lookUp(): Promise<Layout> {
+    const endpoints = this.#endpoints;
+    const { database = 0, sentinel, login, secure, addressMap } = await this.#settings();
+    const access = { login, secure, addressMap };
+    const at = ({ host, port }: NodeEndpoint): TopicServer => ({ host, port, login, secure, database });
+    if (sentinel !== undefined) {
+      this.#sentinels ??= new Sentinels({ ...access, sentinel, endpoints, onMove: () => {} });
+      const master = await latestMaster(this.#sentinels);
+      return { serverOf: () => at(master), masters: [placeOf(master)] };
+    }
+    const cluster = await findCluster([...this.#nodes, ...endpoints], access);
+    if (cluster === undefined) {
+      if (this.#nodes.length > 0) throw new Error('no node of the cluster returned its slots');
+      if (new Set(endpoints.map(placeOf)).size > 1)
+        throw new Error('the endpoints are separate servers, which share no messages; name only one');
+      return { serverOf: () => at(endpoints[0]!) };
+    }
+    const { shards, from } = cluster;
+    this.#nodes = [from, ...shards.flatMap(({ master, replicas }) => [master, ...replicas])];
+    return {
+      masters: shards.map(({ master }) => placeOf(master)),
+      serverOf(topic) {
+        const slot = slotOfText(topic);
+        const shard = shards.find(({ ranges }) =>
+          ranges.some(([first, last]) => first <= slot && slot <= last),
+        );
+        return at(shard?.master ?? from);
+      },
+    };
+  }
+}
+
+/** The first Sentinel to answer may have been cut off together with the old master, so the others get a turn too. */
+async function latestMaster(sentinels: Sentinels): Promise<NodeEndpoint> {
+  await sentinels.master();
+  await Promise.race([sentinels.compare(), sleep(turnMs)]);
+  return sentinels.master();
 }

@@ -35,6 +35,10 @@ export function loginHint(error: string): string {
   if (/max number of clients/.test(error))
     return '; raise its maxclients, or use fewer --workers or --connections';
   if (/^(LOADING|MASTERDOWN) /.test(error)) return '; try again when it is ready';
+  if (/^NOPERM .* access .*channel/.test(error))
+    return '; grant the user the channels with ACL SETUSER and a &pattern';
+  if (/^NOPERM .* access .*key/.test(error))
+    return '; grant the user the keys with ACL SETUSER and a ~pattern, or choose another --key-prefix';
   if (error.startsWith('NOPERM')) return '; grant the user that command with ACL SETUSER';
   if (!/^(NOAUTH|WRONGPASS)/.test(error)) return '';
   return ' Set RKV_PASSWORD (driver redis: REDISCLI_AUTH) or --password-file, and --user unless it is the default user.';
