@@ -22,11 +22,20 @@ beforeEach(() => {
   checkout = mkdtempSync(join(tmpdir(), 'rkv-build-'));
   for (const folder of ['server', 'bench', 'drivers', 'charts/page', 'results/text', 'platform'])
     mkdirSync(join(checkout, folder), { recursive: true });
-  for (const file of ['bin/build.js', 'bin/rkv.js', 'platform/v8-flags.ts', 'tsconfig.json', 'package.json'])
+  for (const file of [
+    'bin/build.js',
+    'bin/bundle.js',
+    'bin/rkv.js',
+    'platform/v8-flags.ts',
+    'tsconfig.json',
+    'package.json',
+  ])
     cpSync(join(root, file), join(checkout, file));
   symlinkSync(join(root, 'node_modules'), join(checkout, 'node_modules'));
   for (const file of ['page.ts', 'report-page.ts', 'page.css', 'report.css', 'index.html'])
     write(`charts/page/${file}`, '');
+  for (const file of ['bin/run-cli', 'bench/index', 'drivers/conformance', 'server/index'])
+    write(`${file}.ts`, 'export const name = 1;');
   write('bin/main.ts', `process.stdout.write('first');`);
 });
 
@@ -51,6 +60,24 @@ test('a failed build keeps the previous one and leaves nothing behind', () => {
   expect(node('bin/build.js')).toMatchObject({ status: 2, stdout: expect.stringContaining('main.ts') });
   expect(node('bin/rkv.js').stdout).toBe('first');
   expect(readdirSync(checkout)).toEqual(files);
+});
+
+test('a bundled thread keeps its location, and shares its classes with a module that imports rkv', () => {
+  write('bench/shared.ts', 'export class Shared {}');
+  write('bench/index.ts', `export { Shared } from './shared.js';`);
+  write(
+    'bench/thread.ts',
+    `import { Shared } from './shared.js';
+    const name: string = 'rkv';
+    console.log((await import(name)).Shared === Shared, import.meta.url);`,
+  );
+  write(
+    'bin/main.ts',
+    `import { Worker } from 'node:worker_threads';
+    new Worker(new URL('../bench/thread.js', import.meta.url));`,
+  );
+  expect(node('bin/build.js').status).toBe(0);
+  expect(node('bin/rkv.js').stdout).toMatch(/true.* file:.*\/dist\/bench\/thread\.js\n$/);
 });
 
 function write(file: string, text: string): void {

@@ -1,4 +1,4 @@
-// Compiles the sources into dist/ and bundles the browser code. This file is plain JavaScript because it runs first.
+// Compiles the sources into dist/ and bundles them. This file is plain JavaScript because it runs first.
 //
 //   node bin/build.js               always builds (npm run build)
 //   node bin/build.js --if-changed  builds only if a source file has changed (npm's `prepare`, which npx also runs)
@@ -18,9 +18,9 @@ const staging = '.build-staging';
 const stamp = '.sources';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
-process.exitCode = main(process.argv.includes('--if-changed'));
+process.exitCode = await main(process.argv.includes('--if-changed'));
 
-function main(ifChanged) {
+async function main(ifChanged) {
   const compiler = findCompiler();
   if (compiler === undefined || !fs.existsSync('tsconfig.json')) {
     // An unpacked package is already built, and `npm install --omit=dev` must work there.
@@ -37,6 +37,8 @@ function main(ifChanged) {
   fs.mkdirSync(staging);
   try {
     if (!compile(compiler)) return 2;
+    const { bundle } = await import('./bundle.js');
+    await bundle(staging);
     bundlePage();
     fs.writeFileSync(join(staging, stamp), sources);
     fs.rmSync('dist', { recursive: true, force: true });
@@ -63,7 +65,7 @@ function listSources() {
       .filter((file) => /\.(ts|css|html)$/.test(file) && !file.endsWith('.test.ts'))
       .map((file) => join(folder, file)),
   );
-  return [...compiled, 'tsconfig.json', 'package-lock.json', 'bin/build.js']
+  return [...compiled, 'tsconfig.json', 'package-lock.json', 'bin/build.js', 'bin/bundle.js']
     .map((file) => `${file} ${fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs}\n`)
     .join('');
 }

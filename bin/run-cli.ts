@@ -1,0 +1,122 @@
+// The rkv command line. It loads and runs the requested command, and prints expected errors without a stack trace.
+// Each command is implemented in its feature's folder.
+
+import { createRequire } from 'node:module';
+import yargs, { type Argv, type CommandModule } from 'yargs';
+import { hideBin } from 'yargs/helpers';
+import { splitToolWords } from '../bench/cli/from/tool-words.js';
+import { ExitCode } from '../platform/exit-codes.js';
+import { redactQuoted } from '../platform/redact.js';
+import { RkvError } from '../platform/rkv-error.js';
+import { withSmallYoungGeneration } from '../platform/v8-flags.js';
+import { coloursFor } from '../results/text/colours.js';
+import { type CommandLoaders, commandGroups } from './command-groups.js';
+import { describeUnknown } from './unknown-arguments.js';
+
+const pc = coloursFor(process.stderr);
+
+class UsageError extends RkvError {
+  /** The help text of the failed command. It is captured here because the parser forgets the command afterwards. */
+  readonly help: Promise<string>;
+
+  constructor(message: string, help: Promise<string>) {
+    super(message);
+    this.help = help;
+  }
+}
+
+/** Runs the command in `process.argv`, and sets `process.exitCode`. */
+export async function runCli(): Promise<void> {
+  const verb = process.argv[2] ?? '';
+  const words = splitToolWords(hideBin(process.argv)).own;
+  const parser = createParser(words, await withSmallYoungGeneration(() => loadCommands(verb)));
+  try {
+    if (words.length === 1 && ['--help', '--help-all', '-h', 'help'].includes(verb))
+      console.log(withGroupHeadings(await parser.getHelp()));
+    else await parser.parseAsync();
+  } catch (error) {
+    if (error instanceof UsageError)
+      error.message = describeUnknown(error.message, process.argv.slice(2), await error.help);
+    process.exitCode = report(error);
+  }
+}
+
+function createParser(words: string[], commands: CommandModule[]): Argv {
+  // yargs shows hidden flags only when help is requested explicitly.
+  const parser: Argv = yargs(words.includes('--help-all') ? ['--help', ...words] : words)
+    .scriptName('rkv')
+    .usage('$0 <command>\n\nBenchmark a key-value store, or run the bundled cluster server.')
+    .command(commands)
+    .demandCommand(1, 'No command given.')
+    .strict()
+    .recommendCommands()
+    // Dashed flag names must be kept in addition to their camel-case forms, because yargs checks `choices` only
+    // under the dashed name.
+    .parserConfiguration({ 'strip-aliased': true })
+    .updateStrings({
+      'Did you mean %s?': 'Unknown command; did you mean %s?',
+      'Not enough arguments following: %s': '--%s needs a value.',
+      'Not enough non-option arguments: got %s, need at least %s': {
+        one: 'Missing argument: %s given, %s needed.',
+        other: 'Missing arguments: %s given, %s needed.',
+      },
+    } as never)
+    // By default yargs prints the version of the project that rkv is installed in.
+    .version(ownVersion())
+    .help()
+    .alias('help', 'h')
+    .wrap(Math.min(110, process.stdout.columns ?? 110))
+    .exitProcess(false)
+    .fail((message, error: Error | undefined) => {
+      // yargs reports some invalid arguments by throwing a YError.
+      if (error === undefined || error.name === 'YError') {
+        // Suggestions for misspelled flags come from the help text, so it must include hidden flags.
+        if (parser.parsed) parser.parsed.argv['help-all'] = true;
+        throw new UsageError(message ?? error?.message, parser.getHelp());
+      }
+      throw error;
+    });
+  return parser;
+}
+
+/**
+ * Loads only the requested command: loading all of them takes a second, and the server's code would add 15 MB to a load
+ * generator. Without a known command, it loads all of them for the overview in `rkv --help`.
+ */
+async function loadCommands(verb: string): Promise<CommandModule[]> {
+  if (verb === '--version') return [];
+  const all: CommandLoaders = Object.assign({}, ...Object.values(commandGroups));
+  if (Object.hasOwn(all, verb)) return [await all[verb]!(process.argv[3])];
+  return Promise.all(Object.values(all).map((load) => load()));
+}
+
+/** yargs cannot group commands, so this inserts a heading above the first command of each group. */
+function withGroupHeadings(help: string): string {
+  return Object.entries(commandGroups).reduce(
+    (text, [title, loaders]) =>
+      text.replace(new RegExp(`^  rkv ${Object.keys(loaders)[0]} `, 'm'), `\n ${title}\n$&`),
+    help,
+  );
+}
+
+function ownVersion(): string {
+  // Importing rkv by its package name works from both the sources and dist/.
+  const { version } = createRequire(import.meta.url)('rkv/package.json') as { version: string };
+  return version;
+}
+
+/** Prints the error and returns the exit code. */
+function report(error: unknown): number {
+  if (error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number') {
+    const message = redactQuoted(process.argv.slice(2), error.message);
+    for (const line of message.split('\n')) console.error(`${pc.red('rkv:')} ${line}`);
+    if (error instanceof UsageError) console.error('Run rkv --help, or rkv <command> --help, for usage.');
+    if (error.message.startsWith('NOAUTH'))
+      console.error('Set RKV_PASSWORD to the password, and RKV_USER unless the user is "default".');
+    return error.exitCode;
+  }
+  // Any other error is a bug in rkv, so the stack trace is useful.
+  console.error('rkv: This is a bug in rkv. Please report it with the lines below.');
+  console.error(error);
+  return ExitCode.incomplete;
+}
