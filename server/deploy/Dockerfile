@@ -3,12 +3,12 @@
 
 FROM node:24-bookworm-slim AS build
 WORKDIR /rkv
-# Dependencies change rarely, so they get their own layer. No install scripts are needed, because lmdb, resvg and
-# esbuild have prebuilt packages for this platform.
+# Dependencies change rarely, so they get their own layer. No install scripts are needed, because every native
+# package has a prebuilt binary for this platform.
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-RUN npm run build && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
+RUN npm run build && node server/deploy/keep-clients.js && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production
