@@ -1,4 +1,5 @@
-// `npm test` runs the projects `unit` and `smoke`. `npm run test:e2e` runs `e2e` and `simulation`.
+// `npm test` runs the projects `unit` and `smoke`, without the tests that are tagged `slow`. `npm run test:e2e` runs
+// `e2e` and `simulation`, and `npm run test:all` runs everything.
 import { defineConfig } from 'vitest/config';
 import { LongestFirst } from './.ci/longest-first.ts';
 

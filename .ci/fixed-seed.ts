@@ -1,4 +1,5 @@
-// Gives property tests a fixed seed, so that a test run depends only on the code. Set RKV_SEED to try other inputs.
+// A Vitest setup file that gives all property tests the same seed and default number of inputs.
 import fc from 'fast-check';
+import { propertyRuns, testSeed } from '../platform/testing/property-runs.js';
 
-fc.configureGlobal({ seed: Number(process.env.RKV_SEED ?? 20_260_101) });
+fc.configureGlobal({ seed: testSeed, numRuns: propertyRuns(100) });

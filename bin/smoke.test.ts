@@ -1,19 +1,28 @@
 // The main job through the compiled CLI. It needs no external store, so it is part of `npm test`.
+import { execFile } from 'node:child_process';
 import { readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { readRunFiles, rows } from '../bench/testing/run-files.js';
-import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
+import { childEnvironment, runRkv, withFolder } from '../bench/testing/run-rkv.js';
 
 const summaryHeader = 'elapsed, window, total, successful, failed';
 const latencyHeader = 'elapsed, window, n, min, mean, median, 95th, 99th, 99_9th, max, errors';
 
-test('rkv bench run measures the bundled cluster and writes tables, charts and a report', async () => {
+test('npm run bench measures the bundled cluster and writes tables, charts and a report', async () => {
   await withFolder(async (folder) => {
     const load = ['--duration', '3s', '--think-time', '5ms'];
-    const { code, stdout, stderr } = await runRkv(['bench', 'run', ...load, '--results', folder]);
+    const { stdout, stderr } = await promisify(execFile)(
+      'npm',
+      ['run', 'bench', '--', ...load, '--results', folder],
+      {
+        cwd: new URL('..', import.meta.url),
+        env: childEnvironment(),
+        timeout: 170_000,
+      },
+    );
     expect(stderr).not.toMatch(/error/i);
-    expect(code).toBe(0);
     expect(stdout).toMatch(/^Benchmark finished\nNo Errors\n/m);
     expect(stdout).toMatch(/^all +[\d,]+ .* [\d.]+ (µs|ms) /m);
     const { files, text, results, current } = await readRunFiles(folder);

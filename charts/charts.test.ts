@@ -311,7 +311,7 @@ describe('summaryChart', () => {
     expect(texts).toEqual(expect.arrayContaining(['20 ms', '600 ms']));
   });
 
-  it('grows wider rather than let columns become unreadable', async () => {
+  it('grows wider rather than let columns become unreadable', { tags: 'slow' }, async () => {
     const widthOf = async (count: number) => {
       const operations = Array.from({ length: count }, (_, i) => operationTable(`operation ${i}`, 1));
       const run = { ...sampleRun(), operations, summary: summaryOf(operations), results: null };

@@ -58,7 +58,7 @@ function sizeOf(png: Buffer): { widthPx: number; heightPx: number } {
 }
 
 describe('drawRun', () => {
-  it('draws the 12 busiest operations by default, and all of them on request', async () => {
+  it('draws the 12 busiest operations by default, and all of them on request', { tags: 'slow' }, async () => {
     skipPixels();
     const rows = sampleRun().operations[0]!.rows;
     const results = sampleResults();
@@ -90,7 +90,7 @@ describe('drawRun', () => {
     ]);
   });
 
-  it('writes every chart and no other file, with the same bytes each time', async () => {
+  it('writes every chart and no other file, with the same bytes each time', { tags: 'slow' }, async () => {
     const announced: string[] = [];
     const paths = await drawRun(directory, { onChart: (name) => announced.push(name) });
     expect(await chartFiles()).toEqual(names);
@@ -108,7 +108,9 @@ describe('drawRun', () => {
     expect(await digests(), 'drawn again, the bytes are the same').toEqual(first);
   });
 
-  it('draws a heat map for each operation with histograms, and only charts that are documented', async () => {
+  it('draws a heat map for each operation with histograms, and only charts that are documented', {
+    tags: 'slow',
+  }, async () => {
     skipPixels();
     const histogram = build();
     histogram.recordValue(250);
@@ -124,7 +126,7 @@ describe('drawRun', () => {
     expect(await readFile(join(directory, 'report.html'), 'utf8')).toContain('heatmap of get_own_puts');
   });
 
-  it('produces identical bytes on a machine without fonts', async () => {
+  it('produces identical bytes on a machine without fonts', { tags: 'slow' }, async () => {
     await drawSummary(directory, join(directory, 'here.png'));
     const elsewhere = join(directory, 'elsewhere.png');
     const script = `import { drawSummary } from './charts/draw-run.ts'; await drawSummary(${JSON.stringify(directory)}, ${JSON.stringify(elsewhere)});`;
@@ -141,14 +143,14 @@ describe('drawRun', () => {
     expect(hashOf(await readFile(elsewhere))).toBe(hashOf(await readFile(join(directory, 'here.png'))));
   });
 
-  it('draws basho_bench folders, which have no results.json', async () => {
+  it('draws basho_bench folders, which have no results.json', { tags: 'slow' }, async () => {
     skipPixels();
     await rm(join(directory, 'results.json'));
     await drawRun(directory);
     expect(await chartFiles()).toEqual(names);
   });
 
-  it('draws a run whose tables have only headers', async () => {
+  it('draws a run whose tables have only headers', { tags: 'slow' }, async () => {
     await writeTable('summary.csv', summaryColumns, []);
     for (const label of ['get', 'get-own-puts'])
       await writeTable(`${label}_latencies.csv`, latencyColumns, []);
@@ -156,14 +158,14 @@ describe('drawRun', () => {
     expect(await chartFiles()).toEqual(names);
   });
 
-  it('writes all charts even if the report fails', async () => {
+  it('writes all charts even if the report fails', { tags: 'slow' }, async () => {
     skipPixels();
     await mkdir(join(directory, 'measurements.csv'));
     await expect(drawRun(directory)).rejects.toThrow();
     expect(await chartFiles()).toEqual(names.filter((name) => name !== 'report.html'));
   });
 
-  it('explains why a chart cannot be written, and leaves no partial file', async () => {
+  it('explains why a chart cannot be written, and leaves no partial file', { tags: 'slow' }, async () => {
     skipPixels();
     await mkdir(join(directory, 'latency_get.png'));
     await expect(drawRun(directory)).rejects.toMatchObject({
@@ -175,7 +177,7 @@ describe('drawRun', () => {
 });
 
 describe('drawLatency and drawThroughput', () => {
-  it('draw one operation from its file', async () => {
+  it('draw one operation from its file', { tags: 'slow' }, async () => {
     const csvPath = join(directory, 'get_latencies.csv');
     for (const draw of [drawLatency, drawThroughput]) {
       const pngPath = join(directory, 'one.png');
@@ -200,7 +202,7 @@ describe('rkv charts', () => {
     return yargs(words).command(chartsCommand).strict().exitProcess(false).fail(fail).parseAsync();
   }
 
-  it('draws the folders that it is given, and prints what it wrote', async () => {
+  it('draws the folders that it is given, and prints what it wrote', { tags: 'slow' }, async () => {
     skipPixels();
     const written = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
     await rkv('charts', directory);
@@ -210,7 +212,7 @@ describe('rkv charts', () => {
     expect(printed.toSorted()).toEqual(names.map((name) => join(directory, name)));
   });
 
-  it('writes a single chart to the given path', async () => {
+  it('writes a single chart to the given path', { tags: 'slow' }, async () => {
     skipPixels();
     const written = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
     await rkv('charts', 'summary', '-i', directory, '-o', join(directory, 'five.png'));

@@ -40,7 +40,7 @@ it('marks one failed operation among a million', async () => {
   expect(errorMarks([{ elapsedSeconds: 1, value: 0 }], time, 100)).toEqual([]);
 });
 
-it('labels each summary tick with a unit, from microseconds to hours', async () => {
+it('labels each summary tick with a unit, from microseconds to hours', { tags: 'slow' }, async () => {
   for (const [slowness, unit] of [
     [0.002, 'µs'],
     [1, 'ms'],

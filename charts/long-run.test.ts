@@ -19,7 +19,7 @@ function linesOf(count: number, line: (second: number) => string): string {
   return Array.from({ length: count }, (_, index) => `${line(index + 1)}\n`).join('');
 }
 
-test('one slow second and one second of outage show in the charts of eleven hours', () =>
+test('one slow second and one second of outage show in the charts of eleven hours', { tags: 'slow' }, () =>
   withFolder(async (folder) => {
     const [count, slow, down] = [40_000, 12_345, 33_333];
     const summary = linesOf(count, (at) => (at === down ? `${at},1,7,0,7` : `${at},1,1000,1000,0`));
@@ -58,7 +58,8 @@ test('one slow second and one second of outage show in the charts of eleven hour
 
     await writeFile(join(folder, 'get_latencies.csv'), `${latencyColumns}\n${latencies}x\n${latencies}`);
     await expect(readRun(folder)).rejects.toThrow('get_latencies.csv:40002: expected 11 columns');
-  }));
+  }),
+);
 
 test('merging keeps the totals and the extreme rates of any windows', () => {
   const window = fc.record({ windowSeconds: fc.integer({ min: 1, max: 3 }), successful: fc.nat(1e6) });

@@ -2,8 +2,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { callRkv } from '../bench/testing/call-rkv.js';
 import { redisCli } from '../bench/testing/redis-cluster.js';
-import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
+import { withFolder } from '../bench/testing/run-rkv.js';
 import { redisMissing, startRedis, type TestStore } from '../bench/testing/stores.js';
 import { ExitCode } from '../platform/exit-codes.js';
 import type { Results } from '../results/schema.js';
@@ -17,7 +18,7 @@ import {
 function bench(...flags: string[]): Promise<Results> {
   return withFolder(async (folder) => {
     const output = ['--results', folder, '--no-charts', '--quiet', '--json'];
-    const { code, stdout, stderr } = await runRkv([
+    const { code, stdout, stderr } = await callRkv([
       'bench',
       'run',
       '--operations',
@@ -141,7 +142,7 @@ test('--verify finds a corrupt value that get_or_put reads from a custom driver'
       export default { name: 'map', operations: ['get', 'put'], forgetsAtClose: true, open: () => ({ run }) };`,
     );
     const flags = ['--driver', driver, '--operations', 'get_or_put=1', ...fourRounds, '--verify'];
-    const { code, stdout } = await runRkv([
+    const { code, stdout } = await callRkv([
       'bench',
       'run',
       ...flags,

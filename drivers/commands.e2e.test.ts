@@ -3,7 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
+import { callRkv } from '../bench/testing/call-rkv.js';
+import { withFolder } from '../bench/testing/run-rkv.js';
 import { freePort, missingProgram, startStore, type TestStore } from '../bench/testing/stores.js';
 import type { Results } from '../results/schema.js';
 
@@ -23,7 +24,7 @@ describe.skipIf(missing !== undefined)('custom commands', () => {
   async function run(folder: string, ...words: string[]): Promise<Results> {
     const to = ['--driver', 'redis', '--endpoint', `127.0.0.1:${store.port}`, '--max-operations', '900'];
     const flags = ['--duration', 'infinity', '--workers', '3', '--no-charts', '--quiet', '--json'];
-    const { stdout } = await runRkv(['bench', 'run', ...to, ...flags, ...words], folder);
+    const { stdout } = await callRkv(['bench', 'run', ...to, ...flags, ...words], folder);
     return JSON.parse(stdout) as Results;
   }
 
@@ -115,7 +116,7 @@ describe.skipIf(missing !== undefined)('custom commands', () => {
         'even',
       );
       const again = ['results/current', '--endpoint', `127.0.0.1:${store.port}`, '--no-charts', '--json'];
-      const { stdout } = await runRkv(['bench', 'replay', ...again], folder);
+      const { stdout } = await callRkv(['bench', 'replay', ...again], folder);
       for (const { operations } of [first, JSON.parse(stdout) as Results])
         expect(operations).toMatchObject({
           ofStep: { missing: 300, failed: 0 },
@@ -131,7 +132,7 @@ describe.skipIf(missing !== undefined)('custom commands', () => {
       await writeFile(join(folder, 'setup.json'), JSON.stringify({ setup: ['LPUSH text x'] }));
       const to = ['--endpoint', `redis://127.0.0.1:${store.port}`, '--max-operations', '1', '--no-charts'];
       const words = ['--config', 'setup.json', '--outcome', 'WRONGTYPE=ok'];
-      const { stderr } = await runRkv(['bench', 'run', ...to, ...words], folder);
+      const { stderr } = await callRkv(['bench', 'run', ...to, ...words], folder);
       expect(stderr).toMatch(/setup: the command "LPUSH text x" failed \(.*WRONGTYPE/);
     });
   });
@@ -139,11 +140,11 @@ describe.skipIf(missing !== undefined)('custom commands', () => {
 
 test('an unknown placeholder and a driver without commands are rejected before anything is sent', async () => {
   await withFolder(async (folder) => {
-    const wrong = await runRkv(['bench', 'run', '--driver', 'redis', '--command', 'x=GET {ky}'], folder);
+    const wrong = await callRkv(['bench', 'run', '--driver', 'redis', '--command', 'x=GET {ky}'], folder);
     expect(wrong.code).toBe(3);
     expect(wrong.stderr).toContain('{ky} is not a placeholder; did you mean {key}?');
     expect(wrong.stderr).not.toContain('has no operation');
-    const other = await runRkv(['bench', 'run', '--driver', 'etcd', '--command', 'x=GET {key}'], folder);
+    const other = await callRkv(['bench', 'run', '--driver', 'etcd', '--command', 'x=GET {key}'], folder);
     expect(other.stderr).toContain('driver "etcd" does not support custom commands');
   });
 });

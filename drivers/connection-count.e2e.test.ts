@@ -1,7 +1,8 @@
 // Checks `--connections N` against the client lists of real servers.
 import { describe, expect, test } from 'vitest';
+import { callRkv } from '../bench/testing/call-rkv.js';
 import { redisCli, startRedisCluster } from '../bench/testing/redis-cluster.js';
-import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
+import { withFolder } from '../bench/testing/run-rkv.js';
 import { redisMissing, startRedis } from '../bench/testing/stores.js';
 
 describe.skipIf(redisMissing !== undefined)('the configured number of connections', () => {
@@ -9,7 +10,7 @@ describe.skipIf(redisMissing !== undefined)('the configured number of connection
   function usedConnections(ports: readonly number[]): Promise<number[]> {
     const note = "visit=EVAL 'return 1' 1 {key} ; CLIENT SETNAME load";
     return withFolder(async (folder) => {
-      const { code, stderr } = await runRkv([
+      const { code, stderr } = await callRkv([
         'bench',
         'run',
         '--endpoint',

@@ -58,6 +58,5 @@ test('endOfPrefix sorts after all keys with the prefix, and before any later key
       const isWithin = key.compare(prefix) >= 0 && (end === undefined || key.compare(end) < 0);
       expect(isWithin).toBe(key.subarray(0, prefix.length).equals(prefix));
     }),
-    { seed: 18 },
   );
 });

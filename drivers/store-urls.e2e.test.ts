@@ -8,7 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseStoreUrl } from '../bench/config/store-url.js';
-import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
+import { callRkv } from '../bench/testing/call-rkv.js';
+import { withFolder } from '../bench/testing/run-rkv.js';
 import {
   freePort,
   postgresMissing,
@@ -60,7 +61,7 @@ describe.skipIf(redisMissing !== undefined)(`Redis${redisMissing ?? ''}`, () => 
     await withFolder(async (results) => {
       const url = `redis://:p%40ss%3A1@127.0.0.1:${store.port}/3`;
       const load = ['--operations', 'set:1', '--max-operations', '10', '--no-charts', '--results', results];
-      const { code, stdout, stderr } = await runRkv(['bench', 'run', '--endpoint', url, ...load], results);
+      const { code, stdout, stderr } = await callRkv(['bench', 'run', '--endpoint', url, ...load], results);
       expect(code, stderr).toBe(0);
       const text = await readFile(join(results, 'current', 'results.json'), 'utf8');
       expect(JSON.parse(text).config).toMatchObject({ driver: 'redis', driverOptions: { database: 3 } });
@@ -121,7 +122,7 @@ test.each([
   '--driver=postgres://127.0.0.1:1/shop?password=s3cret',
   '--sink=otlp:ftp://app:s3cret@127.0.0.1:1',
 ])('a URL in the wrong place is rejected with its password redacted: %s', async (word) => {
-  const { code, stderr } = await runRkv(['bench', 'run', word]);
+  const { code, stderr } = await callRkv(['bench', 'run', word]);
   expect(code).toBe(3);
   expect(stderr).toContain('(not shown)');
   expect(stderr).not.toContain('s3cret');

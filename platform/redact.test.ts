@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { redactCommand, redactEchoes, redactText } from './redact.js';
+import { propertyRuns } from './testing/property-runs.js';
 
 /** Places where users put secrets. `S` is the placeholder for the secret. */
 const texts = [
@@ -62,7 +63,7 @@ describe('a secret', () => {
         expect(kept).toContain('(not kept)');
         expect(redactText(kept)).toBe(kept);
       }),
-      { seed: 1, numRuns: 2000 },
+      { numRuns: propertyRuns(2000) },
     );
   });
 
@@ -73,7 +74,7 @@ describe('a secret', () => {
         expect(kept.join(' ')).not.toContain(secret);
         expect(kept).toHaveLength(command.length);
       }),
-      { seed: 1, numRuns: 2000 },
+      { numRuns: propertyRuns(2000) },
     );
   });
 

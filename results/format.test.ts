@@ -25,7 +25,6 @@ test('keeps a string from a store on one line, whatever it contains', () => {
       expect(line).not.toMatch(/[\p{Cc}\p{Zl}\p{Zp}]/u);
       expect([...line].length).toBeLessThanOrEqual(201);
     }),
-    { seed: 1 },
   );
 });
 

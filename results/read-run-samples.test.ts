@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
+import { propertyRuns } from '../platform/testing/property-runs.js';
 import { readOperationTables } from './read-run.js';
 import { readSampleWindows } from './read-run-samples.js';
 
@@ -35,7 +36,9 @@ test('summarizes each second, and shows a stall as windows without operations', 
   expect(rows[3]).toMatchObject({ p95Us: 950, p99Us: 990, p999Us: 999, maxUs: 1000 });
 });
 
-test('counts every sample once, in any order, in windows that follow each other', async () => {
+test('counts every sample once, in any order, in windows that follow each other', {
+  tags: 'slow',
+}, async () => {
   const samples = fc.array(fc.tuple(fc.nat(9000), fc.nat(1e7)), { minLength: 1, maxLength: 50 });
   const property = fc.asyncProperty(samples, async (all) => {
     const { rows } = await read(csv(all));
@@ -44,7 +47,7 @@ test('counts every sample once, in any order, in windows that follow each other'
     for (const [i, row] of rows.entries())
       expect(row.elapsedSeconds - row.windowSeconds).toBeCloseTo(rows[i - 1]?.elapsedSeconds ?? 0, 6);
   });
-  await fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { numRuns: propertyRuns(100) });
 });
 
 test('follows the clock of its run, and keeps an outage at the end', async () => {
@@ -62,7 +65,7 @@ test('reads a file that a spreadsheet saved, unless the timestamps lost their di
   expect((await read(header)).rows).toEqual([]);
 });
 
-test('reads a file of several chunks, and names the line of an error', async () => {
+test('reads a file of several chunks, and names the line of an error', { tags: 'slow' }, async () => {
   const text = csv(Array.from({ length: 60_000 }, (_, i) => [i, 100]));
   expect((await read(`${text}16000`)).rows.map(({ n }) => n)).toEqual(Array(60).fill(1000));
   await expect(read(`${text}1, 2\n`)).rejects.toThrow('put_single.csv:60002: expected 3 columns, found 2');

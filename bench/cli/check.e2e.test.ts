@@ -3,7 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 
 const files: readonly [name: string, content: string][] = [
   [
@@ -25,7 +26,7 @@ describe('rkv bench check', () => {
     await withFolder(async (folder) => {
       await writeFile(join(folder, name), content);
       const args = ['bench', 'check', name, '--duration', '2s'];
-      const { code, stdout } = await runRkv([...args, '--random-seed', '1,4,3'], folder);
+      const { code, stdout } = await callRkv([...args, '--random-seed', '1,4,3'], folder);
       expect(stdout).toMatch(/^The configuration is valid\.\n/);
       expect(stdout).toMatch(/driver +null\nload +3 workers on 1 thread, max rate, 2s\ntimeout +\d+m?s\n/);
       expect(stdout).toMatch(/keys +uniform_int:9\n/);
@@ -45,7 +46,7 @@ describe('rkv bench check', () => {
       };
       await writeFile(join(folder, 'a.json'), JSON.stringify(config));
       for (const flags of [[], ['--json']]) {
-        const { stdout } = await runRkv(['bench', 'check', 'a.json', ...flags], folder);
+        const { stdout } = await callRkv(['bench', 'check', 'a.json', ...flags], folder);
         expect(stdout).toContain('GET /kv/{key}?token=(not kept)');
         expect(stdout).not.toContain('hunter2pw');
       }
@@ -58,10 +59,10 @@ describe('rkv bench check', () => {
         'duratoin: 5s\nkeyGenerator: uniform_int:0\ndriver: redsi\nmode: fast\nthresholds: [gett.p99 < 5ms]\n';
       await writeFile(join(folder, 'b.yaml'), wrong);
       const args = ['bench', 'check', 'b.yaml', '--workers', '0'];
-      const plain = await runRkv(args, folder);
+      const plain = await callRkv(args, folder);
       expect(plain.code).toBe(3);
       expect(plain.stderr.trim().split('\n')).toHaveLength(6);
-      const { code, stdout } = await runRkv([...args, '--json'], folder);
+      const { code, stdout } = await callRkv([...args, '--json'], folder);
       expect(code).toBe(3);
       const { ok, problems } = JSON.parse(stdout) as {
         ok: boolean;
@@ -107,7 +108,7 @@ describe('rkv bench check', () => {
   ])('refuses %s with %j in one sentence', async (name, content, message) => {
     await withFolder(async (folder) => {
       await writeFile(join(folder, name), content);
-      const { code, stderr } = await runRkv(['bench', 'check', name], folder);
+      const { code, stderr } = await callRkv(['bench', 'check', name], folder);
       expect(stderr).toMatch(message);
       expect(stderr).not.toMatch(/^\s+at /m);
       expect(code).toBe(3);
@@ -118,7 +119,7 @@ describe('rkv bench check', () => {
 test('prints no password, neither to people nor to programs', async () => {
   for (const more of [[], ['--json']]) {
     const endpoint = 'redis://:s3cr3t@127.0.0.1:6379';
-    const { code, stdout, stderr } = await runRkv([
+    const { code, stdout, stderr } = await callRkv([
       'bench',
       'check',
       '--driver',
@@ -135,12 +136,12 @@ test('prints no password, neither to people nor to programs', async () => {
 
 test('whoever names the default duration loses the default warm-up, and the help says so', async () => {
   const load = async (...flags: string[]) => {
-    const { stdout } = await runRkv(['bench', 'check', ...flags]);
+    const { stdout } = await callRkv(['bench', 'check', ...flags]);
     return /^load .*$/m.exec(stdout)![0];
   };
   expect(await load()).toMatch(/, warm-up until the servers are steady, 1m$/);
   expect(await load('--duration', '1m')).toMatch(/max rate, 1m$/);
-  const { stdout } = await runRkv(['bench', 'run', '--help-all']);
+  const { stdout } = await callRkv(['bench', 'run', '--help-all']);
   expect(stdout.replace(/\s+/g, ' ')).toContain(
     'the bundled cluster warms up until steady if --duration, --stages, --max-operations and --fault are all unset',
   );
@@ -148,7 +149,7 @@ test('whoever names the default duration loses the default warm-up, and the help
 
 test('the help shows the flags that most people need, and all of them on request', async () => {
   const flagsIn = async (...words: string[]) => {
-    const { code, stdout } = await runRkv(['bench', ...words]);
+    const { code, stdout } = await callRkv(['bench', ...words]);
     expect(code).toBe(0);
     return [...stdout.matchAll(/^ +(?:-\w, )?--([\w-]+) /gm)].map(([, flag]) => flag!);
   };
@@ -159,15 +160,15 @@ test('the help shows the flags that most people need, and all of them on request
   // A search has many runs, so it cannot write one history file or preview one run.
   const common = all.filter((flag) => flag !== 'history' && flag !== 'dry-run');
   expect(await flagsIn('search', '--help-all')).toEqual(expect.arrayContaining([...common, 'slo']));
-  const { stderr } = await runRkv(['bench', 'run', '--ring-sise', '8']);
+  const { stderr } = await callRkv(['bench', 'run', '--ring-sise', '8']);
   expect(stderr).toContain('Unknown flag: --ring-sise; did you mean --ring-size?');
 });
 
 test('rkv bench list names every generator with its parameters', async () => {
-  const { code, stdout } = await runRkv(['bench', 'list']);
+  const { code, stdout } = await callRkv(['bench', 'list']);
   expect(code).toBe(0);
   for (const name of ['pareto_int', 'semi_compressible', 'redis', 'exsss']) expect(stdout).toContain(name);
-  const { stdout: json } = await runRkv(['bench', 'list', 'keys', '--json']);
+  const { stdout: json } = await callRkv(['bench', 'list', 'keys', '--json']);
   expect(Object.keys(JSON.parse(json) as object)).toEqual(['keys']);
 });
 
@@ -176,7 +177,7 @@ test('a load ends when its keys are used up, and is named by its workload', asyn
     const flags = ['--key-generator', 'base64(partitioned_sequential_int:1000)', '--operations', 'put=1'];
     const args = ['bench', 'run', '--driver', 'null', '--workers', '7', '--json', '--quiet', '--no-charts'];
     const run = async (more: string[]) => {
-      const { stdout } = await runRkv([...args, ...flags, '--results', 'out', ...more], folder);
+      const { stdout } = await callRkv([...args, ...flags, '--results', 'out', ...more], folder);
       return JSON.parse(stdout) as {
         run: { end: string };
         total: { ok: number };

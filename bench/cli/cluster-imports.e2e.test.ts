@@ -2,8 +2,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { callRkv } from '../testing/call-rkv.js';
 import { redisCli, startRedisCluster, type TestCluster } from '../testing/redis-cluster.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 import { redisMissing } from '../testing/stores.js';
 
 describe.skipIf(redisMissing)('on three shards', () => {
@@ -28,7 +29,7 @@ describe.skipIf(redisMissing)('on three shards', () => {
   test('memtier_benchmark’s rate and pipeline apply to each shard, and its request count to each client', () =>
     withFolder(async (folder) => {
       const line = `-s 127.0.0.1 -p ${cluster.masters[0]!.port} --cluster-mode -t1 -c2 --rate-limiting=50 --ratio 1:0 --key-pattern P:P -n 31`;
-      const { stdout } = await runRkv(
+      const { stdout } = await callRkv(
         ['bench', 'from', 'memtier_benchmark', ...line.split(' '), '--', ...quiet],
         folder,
       );
@@ -48,7 +49,7 @@ describe.skipIf(redisMissing)('on three shards', () => {
       );
       await writeFile(join(folder, 'capture'), lines.join(''));
       const store = ['--endpoint', `redis://127.0.0.1:${cluster.masters[0]!.port}`];
-      const { stdout } = await runRkv(['bench', 'replay', '--trace', 'capture', ...store, ...quiet], folder);
+      const { stdout } = await callRkv(['bench', 'replay', '--trace', 'capture', ...store, ...quiet], folder);
       expect(await callsOf('mget')).toBe(2);
       expect(JSON.parse(stdout).errors).toMatchObject([
         { count: 1, example: expect.stringContaining('CROSSSLOT') },

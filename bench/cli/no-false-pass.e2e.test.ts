@@ -14,7 +14,8 @@ import { concludeRun } from '../judge/conclude-run.js';
 import { parseThreshold, type Threshold, withThresholds } from '../judge/threshold.js';
 import { runMarkdown } from '../report/run-markdown.js';
 import { type Metric, parseMetric } from '../statistics/index.js';
-import { runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { startRkv, until, withFolder } from '../testing/run-rkv.js';
 
 /** A linearizable store in files. `run` and `open` are statements that make it misbehave. */
 const driverWith = ({ run = '', open = '' }: Partial<Row>) => `
@@ -127,6 +128,7 @@ async function runRow(row: Partial<Row>) {
       keyGenerator: 'uniform_int:10',
       operations: { get: 1, put: 1 },
       mode: { rate: 100 },
+      busyPoll: false,
       duration: '6s',
       timeout: '5s',
       thresholds: Object.values(thresholds),
@@ -244,7 +246,7 @@ test('no false pass when a run in a folder is unreadable', async () => {
       ];
       const flags = ['--strict', '--metric', metric.name];
       return Promise.all(
-        commands.map(async (one) => (await runRkv(['bench', ...one, ...flags], folder)).code),
+        commands.map(async (one) => (await callRkv(['bench', ...one, ...flags], folder)).code),
       );
     };
     expect(await exitCodes()).toEqual([0, 0]);

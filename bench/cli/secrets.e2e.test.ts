@@ -5,7 +5,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { runRkv, startRkv, until } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { startRkv, until } from '../testing/run-rkv.js';
 import { freePort, redisMissing, startRedis, type TestRedis } from '../testing/stores.js';
 
 const leaksIn = (place: string, text: string): string[] =>
@@ -20,7 +21,7 @@ describe.skipIf(redisMissing)('no secret is shown', () => {
 
   /** Runs a command, and checks its exit code, its output and all result files. */
   async function expectNoLeak(words: string[], codes = [0]): Promise<void> {
-    const { code, stdout, stderr } = await runRkv(['bench', ...words], folder);
+    const { code, stdout, stderr } = await callRkv(['bench', ...words], folder);
     expect(codes, `${words.join(' ')}\n${stderr}`).toContain(code);
     const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
       (name) => name !== 'secrets.json' && statSync(join(folder, name)).isFile(),
@@ -45,7 +46,7 @@ describe.skipIf(redisMissing)('no secret is shown', () => {
       faults: [{ at: '1ms', command: ['echo', '--password', 'hushfault'], undo: ['echo', 'TOKEN=hushundo'] }],
     };
     writeFileSync(join(folder, 'secrets.json'), JSON.stringify(config));
-    secrets = ['--config', 'secrets.json', '--rate', '200'];
+    secrets = ['--config', 'secrets.json', '--no-busy-poll', '--rate', '200'];
   });
   afterAll(async () => {
     await redis?.stop();

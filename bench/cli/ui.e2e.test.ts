@@ -3,7 +3,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
-import { runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { startRkv, until, withFolder } from '../testing/run-rkv.js';
 
 /** Lists the table cells that are hidden, cut off or outside the window. */
 const clippedCells = `[...document.querySelectorAll('.listing td')].filter((cell) => {
@@ -18,6 +19,7 @@ describe.skipIf(!hasBrowser)('rkv ui', () => {
         const words = [
           '--driver',
           'null',
+          '--no-busy-poll',
           '--rate',
           '484',
           '--duration',
@@ -28,7 +30,7 @@ describe.skipIf(!hasBrowser)('rkv ui', () => {
           'x'.repeat(60),
         ];
         const charts = name === 'other' ? [] : ['--no-charts'];
-        expect((await runRkv(['bench', 'run', ...words, ...charts, '--name', name], folder)).code).toBe(0);
+        expect((await callRkv(['bench', 'run', ...words, ...charts, '--name', name], folder)).code).toBe(0);
       }
       const ui = startRkv(['ui'], folder);
       const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
@@ -105,7 +107,7 @@ describe.skipIf(!hasBrowser)('the pages of rkv ui', () => {
         'mixed',
         '--no-charts',
       ];
-      expect((await runRkv(['bench', 'run', ...load, ...limits], folder)).code).toBe(4);
+      expect((await callRkv(['bench', 'run', ...load, ...limits], folder)).code).toBe(4);
       const { conclusion } = JSON.parse(await readFile(join(folder, 'results/current/results.json'), 'utf8'));
       const ui = startRkv(['ui'], folder);
       const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
@@ -128,8 +130,17 @@ test.skipIf(!hasBrowser)(
   'rkv ui shows a sweep without charts, its runs, and skips a damaged one',
   async () => {
     await withFolder(async (folder) => {
-      const load = ['--driver', 'null', '--rate', '200', '--duration', '300ms', '--no-charts'];
-      await runRkv(
+      const load = [
+        '--driver',
+        'null',
+        '--no-busy-poll',
+        '--rate',
+        '200',
+        '--duration',
+        '300ms',
+        '--no-charts',
+      ];
+      await callRkv(
         ['bench', 'sweep', ...load, '--vary', 'workers=1,2', '--repeats', '1', '--name', '<b>size'],
         folder,
       );
@@ -157,7 +168,7 @@ test.skipIf(!hasBrowser)(
 
 test('rkv ui reports a missing folder', async () => {
   await withFolder(async (folder) => {
-    const { code, stderr } = await runRkv(['ui', 'nowhere'], folder);
+    const { code, stderr } = await callRkv(['ui', 'nowhere'], folder);
     expect(code).toBe(3);
     expect(stderr).toContain('there is no folder "nowhere"');
   });

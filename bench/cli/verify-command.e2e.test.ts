@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 
 const load = [
   '--key-generator',
@@ -40,20 +41,20 @@ test.each([
     const [driver, history] = [join(folder, 'driver.mjs'), join(folder, 'new', 'history.jsonl')];
     await writeFile(driver, storeThatAnswers(answer));
     const files = ['--driver', driver, '--results', folder, '--history', history];
-    const run = await runRkv(['bench', 'run', ...load, ...files, '--operations', 'get:3,put:2,delete:1']);
+    const run = await callRkv(['bench', 'run', ...load, ...files, '--operations', 'get:3,put:2,delete:1']);
     expect(run.code, run.stderr).toBe(code);
     expect(
       /First corrupt violation, on key \d+: client \d read a value of the wrong length/.test(run.stdout),
     ).toBe(code === 4);
     expect(await readFile(history, 'utf8')).toContain('"client":"before the run"');
-    expect((await runRkv(['bench', 'verify', history])).code).toBe(code);
+    expect((await callRkv(['bench', 'verify', history])).code).toBe(code);
   });
 });
 
 test('an unwritable history file is rejected before the run', async () => {
   await withFolder(async (folder) => {
     const results = join(folder, 'results');
-    const run = await runRkv([
+    const run = await callRkv([
       'bench',
       'run',
       '--driver',
@@ -75,7 +76,7 @@ test('the documented example passes as UTF-16, and its beginning is inconclusive
   await withFolder(async (folder) => {
     const verify = async (content: string | Buffer) => {
       await writeFile(join(folder, 'history.jsonl'), content);
-      return runRkv(['bench', 'verify', join(folder, 'history.jsonl')]);
+      return callRkv(['bench', 'verify', join(folder, 'history.jsonl')]);
     };
     expect((await verify(Buffer.from(`\ufeff${example}`, 'utf16le'))).code).toBe(0);
     expect((await verify(example.split('\n')[0]!)).code).toBe(5);

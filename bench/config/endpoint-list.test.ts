@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { endpointsOf } from './endpoint-list.js';
 
 const endpoints = [
@@ -20,7 +21,7 @@ test('splits a list into the endpoints that were joined', () => {
     fc.property(fc.array(fc.constantFrom(...endpoints), { minLength: 1, maxLength: 5 }), (list) => {
       expect(endpointsOf(list.join(','))).toEqual(list);
     }),
-    { seed: 18, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
+    { numRuns: propertyRuns(1000) },
   );
 });
 
@@ -28,6 +29,6 @@ test('loses no text', () => {
   const text = fc.string({ unit: fc.constantFrom(',', '@', '/', '://', ':', '1', 'a', '?') });
   fc.assert(
     fc.property(text, (given) => endpointsOf(given).join(',') === given),
-    { seed: 18, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
+    { numRuns: propertyRuns(1000) },
   );
 });

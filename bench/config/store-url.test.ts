@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { redisDriver } from '../../drivers/redis/redis.js';
 import { redactUrl } from '../../platform/redact.js';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
 
@@ -29,7 +30,7 @@ test('never throws, and never shows a password', () => {
       const read = parseStoreUrl(parts.join(''));
       expect(typeof read === 'string' ? read : read.host).not.toBe('');
     }),
-    { seed: 18, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
+    { numRuns: propertyRuns(1000) },
   );
   const password = fc.stringMatching(/^[a-z@:/#?%]{0,5}secret[a-z@:/#?%]{0,5}$/);
   fc.assert(
@@ -37,7 +38,7 @@ test('never throws, and never shows a password', () => {
       const read = parseStoreUrl(`${name}://user:${secret}@host/1`);
       if (typeof read === 'string') expect(read).not.toContain('secret');
     }),
-    { seed: 18, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
+    { numRuns: propertyRuns(1000) },
   );
 });
 
@@ -53,7 +54,6 @@ test.each(['redis', 'unix', 'postgres', 'mysql', 'memcached', 'etcd', 'nats', 'd
         const plain = parseStoreUrl(`${scheme}://h`);
         expect(parseStoreUrl(`${scheme}://h?${parameter}=${value}`)).not.toEqual(plain);
       }),
-      { seed: 37 },
     );
   },
 );

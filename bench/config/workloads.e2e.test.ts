@@ -1,13 +1,14 @@
 // Runs named workloads against a real Redis and the bundled cluster, and checks that no read misses.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis, type TestRedis } from '../testing/stores.js';
 
 async function run(args: string[]): Promise<Results> {
   return withFolder(async (folder) => {
     const flags = ['--max-operations', '5000', '--quiet', '--no-charts', '--json', '--results', folder];
-    const { stdout, stderr } = await runRkv(['bench', 'run', ...flags, ...args]);
+    const { stdout, stderr } = await callRkv(['bench', 'run', ...flags, ...args]);
     if (stdout === '') throw new Error(stderr);
     return JSON.parse(stdout) as Results;
   });

@@ -109,7 +109,6 @@ test('any text stays one code span in Markdown, and one cell in a table', () => 
         expect(cells).toHaveLength(4);
       },
     ),
-    { seed: 3 },
   );
 });
 

@@ -11,7 +11,17 @@ const hasRedis = missingUnless(findProgram('redis-server') !== undefined, 'redis
 
 test.runIf(hasRedis)('the outage of a paused store covers the pause', () =>
   withFolder(async (folder) => {
-    const load = ['--rate', '200', '--workers', '10', '--operations', 'put=1', '--duration', '7s'];
+    const load = [
+      '--no-busy-poll',
+      '--rate',
+      '200',
+      '--workers',
+      '10',
+      '--operations',
+      'put=1',
+      '--duration',
+      '7s',
+    ];
     const words = ['bench', 'run', '--store', 'redis', '--fault', '2s pause node1 2s', '--no-charts'];
     const { stdout } = await runRkv([...words, ...load], folder);
     const [fault] = (await readResults(join(folder, 'results/current/results.json'))).faults!;

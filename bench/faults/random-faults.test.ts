@@ -1,13 +1,14 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ConfigurationProblem } from '../../platform/configuration-error.js';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { readLayer } from '../config/config-layer.js';
 import type { FaultedStore } from './faulted-store.js';
 import { parseFaultText } from './parse-fault.js';
 import { planFaults, randomFaultNotes } from './plan-faults.js';
 import { faultKinds, faultRoles, faultsMax, randomKinds } from './planned-fault.js';
 
-const numRuns = Number(process.env.FUZZ_RUNS ?? 30);
+const numRuns = propertyRuns(30);
 const etcd: FaultedStore = { type: 'started', nodes: 3, hasRoles: true };
 
 function plan(texts: string[], { store = etcd, plannedMs = 60_000, seed = 1 } = {}) {
@@ -17,7 +18,9 @@ function plan(texts: string[], { store = etcd, plannedMs = 60_000, seed = 1 } = 
   return { faults, problems: problems.map(({ message }) => message) };
 }
 
-test('a random schedule is valid, runs one fault at a time, and is repeated by its printed flags', () => {
+test('a random schedule is valid, runs one fault at a time, and is repeated by its printed flags', {
+  tags: 'slow',
+}, () => {
   const store = fc.constantFrom<FaultedStore>(
     etcd,
     { type: 'started', nodes: 1, hasRoles: false },

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import type { ByteSlots } from '../config/driver.js';
 import { basePlan } from '../testing/run-loops.js';
 import { parseCommand } from '../workload/custom-commands/command-template.js';
@@ -99,7 +100,7 @@ describe('in a command', () => {
         fc.pre(!/\{[a-z][^{}]*\}/.test(words.join('\n')));
         expect(wordsOf(words, 'p:')).toEqual(wordsOf(words, undefined));
       }),
-      { seed: 7, numRuns: 30 },
+      { numRuns: propertyRuns(30) },
     );
   });
 });

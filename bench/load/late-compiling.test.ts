@@ -64,7 +64,7 @@ const windowOf = (offered: number, busyShare: number) =>
   ({ schedule: { offered }, thread: { busyShare } }) as WindowReport;
 const isOptimizing = () => callsUntilChosen(compiled) < callsMax;
 
-test('the compiler stops after a loop has been compiled, unless a thread needs it', () => {
+test('the compiler stops after a loop has been compiled, unless a thread needs it', { tags: 'slow' }, () => {
   const polling = new CompilerVote({ mayStop: true });
   polling.onWindow(windowOf(5000, 0.2));
   expect(isOptimizing()).toBe(true);

@@ -45,6 +45,7 @@ async function rehearsed(name: string, changes: Partial<LoadPlan> = {}) {
 
 test.each(['redis', 'memcached', 'http'])(
   'the %s driver rehearses hits and misses without connecting to the store',
+  { tags: 'slow' },
   async (name) => {
     const { results, storeConnections } = await rehearsed(name);
     expect([...results]).toEqual(expect.arrayContaining([ticketOk, ticketMissing]));
@@ -57,7 +58,7 @@ test('a short closed loop is rehearsed too', async () => {
   expect([results.has(ticketOk), storeConnections]).toEqual([true, 0]);
 });
 
-test('settings that name other servers, and unknown operations, are left out', async () => {
+test('settings that name other servers, and unknown operations, are left out', { tags: 'slow' }, async () => {
   const { results, storeConnections } = await rehearsed('redis', {
     driverOptions: { sentinel: { master: 'main' }, tls: true },
     operations: [{ name: 'flush', weight: 1 }],
@@ -71,7 +72,7 @@ test.each<[string, string, Partial<LoadPlan>]>([
   ['the driver of a short run', 'redis', { durationMs: 1000 }],
   ['the driver of a closed loop with a warm-up', 'redis', { mode: basePlan.mode, warmUpMs: 1000 }],
   ['the driver of a long closed loop', 'redis', { mode: basePlan.mode, durationMs: 600_000 }],
-])('%s is never opened', async (_, name, changes) => {
+])('%s is never opened', { tags: 'slow' }, async (_, name, changes) => {
   expect(await rehearsed(name, changes)).toEqual({ results: new Set(), storeConnections: 0 });
 });
 

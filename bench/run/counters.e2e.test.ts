@@ -8,7 +8,8 @@ import { memoryDriver } from '../../drivers/memory.js';
 import { resultsSchema } from '../../results/schema.js';
 import type { Driver, Outcome } from '../config/driver.js';
 import { type EmbeddedConfig, runBench } from '../embedding.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 import { missingProgram, postgresMissing } from '../testing/stores.js';
 
 type Defect =
@@ -212,7 +213,7 @@ test('reads from a replica that lags are stale, and are not lost writes', async 
 });
 
 async function runCli(folder: string, args: readonly string[]) {
-  const { code, stderr } = await runRkv([
+  const { code, stderr } = await callRkv([
     'bench',
     'run',
     ...args,
@@ -253,7 +254,7 @@ test.skipIf(missingProgram('memcached', '-V'))(
       ]);
       expect({ code, failed: total.failed }).toEqual({ code: 0, failed: 0 });
       expect(total.mismatched).toBeGreaterThan(0);
-      expect((await runRkv(['bench', 'verify', history])).code).toBe(0);
+      expect((await callRkv(['bench', 'verify', history])).code).toBe(0);
       // With this many workers per counter, several of them race to create it.
       const counted = await runCli(folder, [
         ...common,

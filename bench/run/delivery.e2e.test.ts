@@ -2,8 +2,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
+import { callRkv } from '../testing/call-rkv.js';
 import { redisCli, startRedisCluster } from '../testing/redis-cluster.js';
-import { runRkv, startRkv, withFolder } from '../testing/run-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 import { resultsOf } from '../testing/store-runs.js';
 import {
   missingProgram,
@@ -25,7 +26,9 @@ async function withConfig<T>(
 }
 
 function run(config: object, exitCode = 0): Promise<Results> {
-  return withConfig(config, (words, folder) => resultsOf(startRkv([...words, '--json'], folder), exitCode));
+  return withConfig(config, (words, folder) =>
+    resultsOf({ ended: callRkv([...words, '--json'], folder) }, exitCode),
+  );
 }
 
 const nothingWrong = { lost: 0, outstanding: 0, duplicated: 0, outOfOrder: 0, unacknowledged: 0 };
@@ -86,7 +89,7 @@ describe.skipIf(redisMissing)('Redis', () => {
   test('a dry run announces what is consumed', async () => {
     const groups = { jobs: { produce: 'list' }, runners: { consume: 'jobs' } };
     const { stdout, stderr } = await withConfig({ endpoint, keyPrefix: 'test:', groups }, (words, folder) =>
-      runRkv([...words, '--dry-run'], folder),
+      callRkv([...words, '--dry-run'], folder),
     );
     expect(stdout + stderr).toContain('Group jobs writes the list test:rkv-RANDOM-jobs-1 of');
     expect(stdout + stderr).toContain(
@@ -139,7 +142,7 @@ test.for([
     const counts = deliveries![0]!.counts!;
     expect(counts).toMatchObject({ ...nothingWrong, sent: total.ok });
     expect(counts.received + counts.skipped).toBe(2 * total.ok);
-    const preview = await withConfig(config, (words, folder) => runRkv([...words, '--dry-run'], folder));
+    const preview = await withConfig(config, (words, folder) => callRkv([...words, '--dry-run'], folder));
     expect(preview.stdout + preview.stderr).toContain('holds 0 keys');
   },
 );

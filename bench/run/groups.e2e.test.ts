@@ -3,9 +3,10 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { BenchConfigInput } from '../config/schema.js';
+import { callRkv } from '../testing/call-rkv.js';
 import { redisCli } from '../testing/redis-cluster.js';
 import { readRunFiles, rows } from '../testing/run-files.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../testing/stores.js';
 
 async function redis() {
@@ -18,7 +19,7 @@ async function redis() {
 
 async function bench(folder: string, config: BenchConfigInput, ...words: string[]) {
   await writeFile(join(folder, 'bench.json'), JSON.stringify(config));
-  return runRkv(['bench', ...words, '--config', 'bench.json', '--no-charts', '--results', 'out'], folder);
+  return callRkv(['bench', ...words, '--config', 'bench.json', '--no-charts', '--results', 'out'], folder);
 }
 
 describe.skipIf(redisMissing)('client groups', () => {

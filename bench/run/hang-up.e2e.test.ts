@@ -15,12 +15,23 @@ function firstWindow(folder: string): Promise<boolean> {
 }
 
 const resultsIn = (folder: string) => readResults(join(folder, 'current', 'results.json'));
-const endless = ['bench', 'run', '--driver', 'null', '--rate', '100', '--duration', '2m', '--no-charts'];
+const endless = [
+  'bench',
+  'run',
+  '--driver',
+  'null',
+  '--no-busy-poll',
+  '--rate',
+  '100',
+  '--duration',
+  '2m',
+  '--no-charts',
+];
 
 test('without a terminal, a run and its servers ignore the SIGHUP that a shell sends to its jobs', () =>
   withFolder(async (folder) => {
     const cluster = ['--nodes', '1', '-n', '1', '-r', '1', '-w', '1', '--warm-up', '0s'];
-    const load = ['--rate', '100', '--duration', '3s', '--no-charts', '--results', folder];
+    const load = ['--no-busy-poll', '--rate', '100', '--duration', '3s', '--no-charts', '--results', folder];
     const { child, ended } = startRkv(['bench', 'run', ...cluster, ...load]);
     await firstWindow(folder);
     process.kill(-child.pid!, 'SIGHUP');

@@ -3,8 +3,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
+import { callRkv } from '../testing/call-rkv.js';
 import { readRunFiles, rows } from '../testing/run-files.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 import { freePort, redisMissing, startRedis } from '../testing/stores.js';
 
 async function bench(
@@ -12,7 +13,7 @@ async function bench(
   ...flags: string[]
 ): Promise<{ code: number | null; results: Results; stdout: string }> {
   const base = ['bench', 'run', '--quiet', '--no-charts', '--results', join(folder, 'out')];
-  const { code, stderr, stdout } = await runRkv([...base, ...flags], folder);
+  const { code, stderr, stdout } = await callRkv([...base, ...flags], folder);
   expect(stderr).not.toMatch(/^\s+at /m);
   return { code, results: (await readRunFiles(join(folder, 'out'))).results, stdout };
 }

@@ -38,7 +38,7 @@ async function begin(faults: RunFaults): Promise<void> {
   faults.begin(performance.now());
 }
 
-test('the final reads wait for a failover that begins just after the fault', async () => {
+test('the final reads wait for a failover that begins just after the fault', { tags: 'slow' }, async () => {
   let endedMs = Number.POSITIVE_INFINITY;
   const hasFailedOver = () => performance.now() > endedMs + 1000;
   const faults = faultsOn(() => (hasFailedOver() ? ['follower', 'leader'] : ['leader', 'follower']), [pause]);
@@ -55,7 +55,7 @@ test('the final reads wait for a failover that begins just after the fault', asy
   expect(seen).toEqual([[undefined, 2]]);
 });
 
-test('the final reads are repeated if the leader changes during them', async () => {
+test('the final reads are repeated if the leader changes during them', { tags: 'slow' }, async () => {
   let roles = ['leader', 'follower'];
   const faults = faultsOn(() => roles);
   await begin(faults);
@@ -67,7 +67,7 @@ test('the final reads are repeated if the leader changes during them', async () 
   expect(read.mock.calls).toEqual([[undefined], [undefined]]);
 });
 
-test('the final reads are not trusted while two nodes lead', async () => {
+test('the final reads are not trusted while two nodes lead', { tags: 'slow' }, async () => {
   stepMs = 3000;
   let roles = ['leader', 'follower'];
   const faults = faultsOn(() => roles);
@@ -93,7 +93,7 @@ test.each([
     expect.stringContaining('node1 did not report its role'),
   ],
   ['is expected if a fault killed it', { ...pause, kind: 'kill', durationMs: null }, undefined],
-])('after a fault, a silent node %s', async (_, fault, unsettled) => {
+])('after a fault, a silent node %s', { tags: 'slow' }, async (_, fault, unsettled) => {
   stepMs = 1000;
   let roles: (string | undefined)[] = ['leader', 'follower'];
   const faults = faultsOn(() => roles, [fault]);

@@ -4,14 +4,15 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { resultsSchema } from '../../results/schema.js';
-import { runRkv, startRkv, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { startRkv, withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../testing/stores.js';
 
 const common = ['--key-generator', 'uniform_int:50', '--workers', '4', '--no-charts', '--quiet'];
 
 async function verified(folder: string, args: readonly string[], before: readonly string[] = common) {
   const quiet = ['--no-charts', '--quiet'].filter((flag) => ![...before, ...args].includes(flag));
-  const ended = await runRkv(['bench', 'run', ...before, ...quiet, ...args, '--results', folder]);
+  const ended = await callRkv(['bench', 'run', ...before, ...quiet, ...args, '--results', folder]);
   const text = (name: string) => readFile(join(folder, 'current', name), 'utf8');
   const results = resultsSchema.parse(JSON.parse(await text('results.json')));
   const { verification } = results;
@@ -242,7 +243,7 @@ describe('rkv bench run --verify', () => {
 
   test('rejects a driver that does not report what it reads, and marks a run without such reports INVALID', async () => {
     await withFolder(async (folder) => {
-      const refused = await runRkv(['bench', 'run', ...common, '--driver', 'null', '--verify']);
+      const refused = await callRkv(['bench', 'run', ...common, '--driver', 'null', '--verify']);
       expect(refused.code).toBe(3);
       expect(refused.stderr).toContain('driver "null" does not report them');
       const driver = join(folder, 'mute.mjs');
@@ -352,7 +353,7 @@ describe('rkv bench run --verify', () => {
         '--results',
         folder,
       ];
-      const { code, stderr } = await runRkv(['bench', 'run', ...common, ...args]);
+      const { code, stderr } = await callRkv(['bench', 'run', ...common, ...args]);
       expect(code).toBe(3);
       expect(stderr).toContain('at least 32 bytes');
     });

@@ -4,7 +4,8 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { resultsSchema } from '../../results/schema.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../testing/stores.js';
 
 const load = {
@@ -18,7 +19,7 @@ async function verified(folder: string, config: object) {
   const [file, history] = [join(folder, 'a.json'), join(folder, 'history.jsonl')];
   await writeFile(file, JSON.stringify({ ...load, verify: true, ...config }));
   const args = ['--config', file, '--history', history, '--no-charts', '--results', join(folder, 'results')];
-  const ended = await runRkv(['bench', 'run', ...args]);
+  const ended = await callRkv(['bench', 'run', ...args]);
   const text = await readFile(join(folder, 'results', 'current', 'results.json'), 'utf8');
   const results = resultsSchema.parse(JSON.parse(text));
   const check = results.conclusion!.checks.find(({ name }) => name === 'no-lost-writes')!;
@@ -36,6 +37,7 @@ test.skipIf(redisMissing)(
           endpoint: `redis://127.0.0.1:${redis.port}`,
           keyPrefix: 'b:',
           mode: { rate: 400 },
+          busyPoll: false,
           duration: '2s',
           faults: [{ at: '700ms', command: ['redis-cli', ...cli, 'flushall'] }],
         });
@@ -103,6 +105,6 @@ test('the final reads find writes that the store refused and applied, and so doe
     expect([run.code, run.verification.violations.phantom]).toEqual([4, 5]);
     expect(run.verification.writeOnce!.acknowledged).toBeGreaterThan(0);
     expect((await readdir(folder)).filter((file) => file.includes('once'))).toEqual([]);
-    expect((await runRkv(['bench', 'verify', run.history])).code).toBe(4);
+    expect((await callRkv(['bench', 'verify', run.history])).code).toBe(4);
   });
 });

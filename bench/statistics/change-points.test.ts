@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { changePoints } from './change-points.js';
 import { Xoshiro128 } from './random/index.js';
 
@@ -11,7 +12,7 @@ function noisy(random: Xoshiro128, length: number): number[] {
   });
 }
 
-test.each([10, 40])('keeps the stated false positive rate with %i runs', (length) => {
+test.each([10, 40])('keeps the stated false positive rate with %i runs', { tags: 'slow' }, (length) => {
   const random = new Xoshiro128([length, 2, 3]);
   const [trials, level] = [400, 0.05];
   let alarms = 0;
@@ -23,7 +24,7 @@ test.each([10, 40])('keeps the stated false positive rate with %i runs', (length
   expect(alarms).toBeGreaterThan((level * trials) / 3);
 });
 
-test('finds real changes and their positions', () => {
+test('finds real changes and their positions', { tags: 'slow' }, () => {
   const random = new Xoshiro128([7, 8, 9]);
   const trials = 100;
   let found = 0;
@@ -35,7 +36,7 @@ test('finds real changes and their positions', () => {
   expect(found).toBeGreaterThan(0.8 * trials);
 });
 
-test('a real change does not raise the false positive rate elsewhere', () => {
+test('a real change does not raise the false positive rate elsewhere', { tags: 'slow' }, () => {
   const random = new Xoshiro128([11, 12, 13]);
   const [trials, level] = [200, 0.05];
   let alarms = 0;
@@ -63,6 +64,6 @@ test('the unit of the values, and the direction of the change, do not matter', (
         expect(places(values.map((value) => -value))).toEqual(places(values));
       },
     ),
-    { seed: 5, numRuns: 60 },
+    { numRuns: propertyRuns(60) },
   );
 });

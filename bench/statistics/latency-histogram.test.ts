@@ -17,7 +17,7 @@ function recorded(values: readonly number[]): LatencyHistogram {
 }
 
 describe('LatencyHistogram', () => {
-  test('has the same counts as hdr-histogram-js for the same values', () => {
+  test('has the same counts as hdr-histogram-js for the same values', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.array(latency, { minLength: 1, maxLength: 200 }), (values) => {
         const oracle = build({

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { LatencyHistogram } from './latency-histogram.js';
 import { percentileSpectrum } from './percentile-spectrum.js';
 
@@ -35,7 +36,7 @@ describe('percentileSpectrum', () => {
         const counts = steps.map(({ count }) => count);
         expect(counts).toEqual(counts.toSorted((a, b) => a - b));
       }),
-      { numRuns: 50 },
+      { numRuns: propertyRuns(50) },
     );
   });
 

@@ -17,7 +17,7 @@ test.each<RunModel>([
   { seconds: 5, loop: 'closed', noise: 0.1, correlation: 0.8 },
   { seconds: 5, loop: 'open', noise: 0.2, correlation: 0.9 },
   { seconds: 20, loop: 'closed', noise: 0.1, correlation: 0.95 },
-])('the 95 percent intervals cover the truth in nine of ten runs: %o', (model) => {
+])('the 95 percent intervals cover the truth in nine of ten runs: %o', { tags: 'slow' }, (model) => {
   const { loop, noise } = model;
   // A closed loop makes more operations while the store is fast, which shifts the lognormal distribution.
   const medianMs = modelMedianMs * Math.exp(loop === 'closed' ? -(noise ** 2) : 0);

@@ -29,7 +29,7 @@ function coverage(intervalOf: () => Interval): number {
 describe.each([3, 4, 7, 20])('with %i runs of each side', (count) => {
   const sample = (generate: () => number) => Array.from({ length: count }, generate);
 
-  test.each(noises)('intervals cover the true difference (%s)', (name, noise) => {
+  test.each(noises)('intervals cover the true difference (%s)', { tags: 'slow' }, (name, noise) => {
     const random = new Xoshiro128([7, count, 7]);
     const paired = coverage(() =>
       meanInterval(

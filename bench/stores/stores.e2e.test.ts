@@ -46,7 +46,17 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
   });
 
   test('memcached is measured per window, and its totals leave out the warm-up', async () => {
-    const load = ['--operations', 'put=1', '--rate', '200', '--warm-up', '1s', '--duration', '1s'];
+    const load = [
+      '--operations',
+      'put=1',
+      '--no-busy-poll',
+      '--rate',
+      '200',
+      '--warm-up',
+      '1s',
+      '--duration',
+      '1s',
+    ];
     await withRun(['--store', 'memcached', ...load, '--report-interval', '250ms'], async (run, folder) => {
       const { store, total } = await resultsOf(run);
       const rows = await readFile(join(folder, 'out', 'current', 'measurements.csv'), 'utf8');
@@ -74,7 +84,17 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
     const redis = await startRedis();
     onTestFinished(() => redis.stop());
     await redisCli(redis.port, 'ACL', 'SETUSER', 'app', 'on', '>pw', '~*', '+get');
-    const load = ['--operations', 'get=1', '--rate', '100', '--duration', '1s', '--report-interval', '250ms'];
+    const load = [
+      '--operations',
+      'get=1',
+      '--no-busy-poll',
+      '--rate',
+      '100',
+      '--duration',
+      '1s',
+      '--report-interval',
+      '250ms',
+    ];
     const results = await withRun(['--endpoint', `redis://app:pw@127.0.0.1:${redis.port}`, ...load], (run) =>
       resultsOf(run),
     );
@@ -84,7 +104,15 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
   });
 
   test('nothing survives kill -9 of rkv, even a paused PostgreSQL', async () => {
-    const flags = ['--store', 'postgres', '--rate', '10', '--fault', '100ms pause node1 50s'];
+    const flags = [
+      '--store',
+      'postgres',
+      '--no-busy-poll',
+      '--rate',
+      '10',
+      '--fault',
+      '100ms pause node1 50s',
+    ];
     await withRun(flags, async (run, folder) => {
       const isPaused = (pid: number) => /\) T /.test(readFileSync(`/proc/${pid}/stat`, 'latin1'));
       await until('the load', () => run.output().stderr.includes('started by rkv'), 60_000);
@@ -97,7 +125,7 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
   });
 
   test('a killed store restarts on its port, and Ctrl-C stops it', async () => {
-    const flags = ['--store', 'redis', '--rate', '50', '--fault', '100ms kill node1 100ms'];
+    const flags = ['--store', 'redis', '--no-busy-poll', '--rate', '50', '--fault', '100ms kill node1 100ms'];
     await withRun(flags, async (run, folder) => {
       await until('the load', () => run.output().stderr.includes('started by rkv'));
       const file = join(folder, 'out', 'current', 'measurements.csv');

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 /** The path of the `rkv` executable. */
 export const rkv = join(dirname(createRequire(import.meta.url).resolve('rkv/package.json')), 'bin', 'rkv.js');
 
-interface EndedRun {
+export interface EndedRun {
   code: number | null;
   stdout: string;
   stderr: string;
@@ -20,6 +20,17 @@ const running = new Set<ChildProcess>();
 /** Kills every process from `startRkv` that is still running, such as one whose test failed before stopping it. */
 export function killLeftovers(): void {
   for (const child of running) child.kill('SIGKILL');
+}
+
+/** Lets `killLeftovers` find the process. */
+export function trackChild(child: ChildProcess): void {
+  running.add(child);
+  child.once('exit', () => running.delete(child));
+}
+
+/** Piped output must have no colors, even when CI is set. */
+export function childEnvironment(): NodeJS.ProcessEnv {
+  return { ...process.env, CI: 'true', FORCE_COLOR: undefined, NO_COLOR: undefined };
 }
 
 export interface StartedRun {
@@ -36,11 +47,9 @@ export function startRkv(args: readonly string[], cwd?: string, env: NodeJS.Proc
     cwd,
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
-    // Piped output must have no colors, even when CI is set.
-    env: { ...process.env, CI: 'true', FORCE_COLOR: undefined, NO_COLOR: undefined, ...env },
+    env: { ...childEnvironment(), ...env },
   });
-  running.add(child);
-  child.once('exit', () => running.delete(child));
+  trackChild(child);
   let stdout = '';
   let stderr = '';
   child.stdout.on('data', (chunk) => {

@@ -63,7 +63,7 @@ export function processesIn(folder: string): number[] {
     .map(Number);
 }
 
-export async function resultsOf(run: StartedRun, exitCode = 0): Promise<Results> {
+export async function resultsOf(run: Pick<StartedRun, 'ended'>, exitCode = 0): Promise<Results> {
   const { code, stdout, stderr } = await run.ended;
   const results = stdout === '' ? undefined : resultsSchema.parse(JSON.parse(stdout));
   expect(code, `${stderr}\n${JSON.stringify(results?.conclusion?.checks)}`).toBe(exitCode);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { checkHistory } from './check-history.js';
 import {
   History,
@@ -179,7 +180,7 @@ describe('lost writes', () => {
 });
 
 describe('a simulated store', () => {
-  const seeds = Array.from({ length: Number(process.env.FUZZ_RUNS ?? 2000) / 100 }, (_, i) => i + 1);
+  const seeds = Array.from({ length: propertyRuns(2000) / 100 }, (_, i) => i + 1);
   const mixes: Simulation['mix'][] = [
     ['cas'],
     ['get', 'get', 'cas', 'cas', 'put'],

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { Xoshiro128 } from '../statistics/random/index.js';
 import { checkHistory } from './check-history.js';
 import {
@@ -219,7 +220,10 @@ describe('deletes that the store names', () => {
 });
 
 describe('the check without a search', () => {
-  test('agrees with trying every order, on 100,000 small histories', () => {
+  test('agrees with trying every order, on 100,000 small histories', {
+    tags: 'slow',
+    timeout: 120_000,
+  }, () => {
     const random = new Xoshiro128([1, 2, 3]);
     const below = (limit: number): number => Math.floor((random.next() / 2 ** 32) * limit);
     const outcomes = { found: 0, none: 0 };
@@ -237,9 +241,12 @@ describe('the check without a search', () => {
     }
     // Neither kind is rare, or the agreement would mean little.
     expect(Math.min(outcomes.found, outcomes.none)).toBeGreaterThan(20_000);
-  }, 120_000);
+  });
 
-  test('agrees with trying every order where deletes have names, and blames nobody where some have none', () => {
+  test('agrees with trying every order where deletes have names, and blames nobody where some have none', {
+    tags: 'slow',
+    timeout: 120_000,
+  }, () => {
     const random = new Xoshiro128([7, 8, 9]);
     const below = (limit: number): number => Math.floor((random.next() / 2 ** 32) * limit);
     const outcomes = { found: 0, none: 0 };
@@ -263,9 +270,9 @@ describe('the check without a search', () => {
       if (found.some((count) => count > 0)) expect.fail(`round ${round}: blamed ${JSON.stringify(known)}`);
     }
     expect(Math.min(outcomes.found, outcomes.none)).toBeGreaterThan(2000);
-  }, 120_000);
+  });
 
-  test('finds with revisions what it finds with names', () => {
+  test('finds with revisions what it finds with names', { tags: 'slow' }, () => {
     const random = new Xoshiro128([10, 11, 12]);
     const below = (limit: number): number => Math.floor((random.next() / 2 ** 32) * limit);
     let broken = 0;
@@ -278,11 +285,11 @@ describe('the check without a search', () => {
     expect(broken).toBeGreaterThan(500);
   });
 
-  test('agrees with trying every order where deletes are anonymous', () => {
+  test('agrees with trying every order where deletes are anonymous', { tags: 'slow' }, () => {
     const random = new Xoshiro128([4, 5, 6]);
     const below = (limit: number): number => Math.floor((random.next() / 2 ** 32) * limit);
     const outcomes = { found: 0, none: 0 };
-    for (let round = 0; round < Number(process.env.FUZZ_RUNS ?? 40_000); round++) {
+    for (let round = 0; round < propertyRuns(40_000); round++) {
       const named = withDeletes(randomHistory(below, 9), below);
       const operations = named.map((one) => (one.value < sawNothing ? { ...one, value: sawNothing } : one));
       const { counts, staleness } = checkHistory(historyOf(operations), { auditor: -1 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { Xoshiro128 } from '../statistics/random/index.js';
 import { checkRegister } from './check-register.js';
 import { type RegisterOperation, searchOrder } from './search-order.js';
@@ -67,26 +68,22 @@ describe('the register check', () => {
     ['repeated values and compare-and-set', (seed: number) => randomHistory(seed, false), undefined],
     ['unique values and deletes', (seed: number) => randomHistory(seed, true), 0],
     ['compare-and-set of unique values', randomCasHistory, undefined],
-  ])(
-    'agrees with brute force on %s',
-    (_, historyOf, stepsMax) => {
-      const count = Number(process.env.FUZZ_RUNS ?? 10_000);
-      let valid = 0;
-      for (let seed = 1; seed <= count; seed++) {
-        const history = historyOf(seed);
-        const verdict = bruteForce(history) ? 'valid' : 'invalid';
-        if (verdict === 'valid') valid++;
-        for (const found of [checkRegister(history, stepsMax), searchOrder(history)]) {
-          const isBlamed = found.verdict !== 'invalid' || found.operation.return < Infinity;
-          if (found.verdict !== verdict || !isBlamed)
-            expect.fail(`seed ${seed} is ${verdict}: ${JSON.stringify(found)}`);
-        }
+  ])('agrees with brute force on %s', { tags: 'slow', timeout: 600_000 }, (_, historyOf, stepsMax) => {
+    const count = propertyRuns(10_000);
+    let valid = 0;
+    for (let seed = 1; seed <= count; seed++) {
+      const history = historyOf(seed);
+      const verdict = bruteForce(history) ? 'valid' : 'invalid';
+      if (verdict === 'valid') valid++;
+      for (const found of [checkRegister(history, stepsMax), searchOrder(history)]) {
+        const isBlamed = found.verdict !== 'invalid' || found.operation.return < Infinity;
+        if (found.verdict !== verdict || !isBlamed)
+          expect.fail(`seed ${seed} is ${verdict}: ${JSON.stringify(found)}`);
       }
-      expect(valid / count).toBeGreaterThan(0.2);
-      expect(valid / count).toBeLessThan(0.8);
-    },
-    600_000,
-  );
+    }
+    expect(valid / count).toBeGreaterThan(0.2);
+    expect(valid / count).toBeLessThan(0.8);
+  });
 
   test('names the stale read, with or without a search', () => {
     const history = [write(1, 0, 1), write(2, 2, 3), read(2, 4, 5), read(1, 6, 7), read(2, 8, 9)];

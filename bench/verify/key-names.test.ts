@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { hashKey, KeyNames } from './value-codec.js';
 
-test('keys of bytes get numbers that integers can hold, and neighbours other ones', () => {
+test('keys of bytes get numbers that integers can hold, and neighbours other ones', { tags: 'slow' }, () => {
   const numbers = new Set<number>();
   for (let i = 0; i < 100_000; i++) {
     const key = Buffer.from(`user${i}`);

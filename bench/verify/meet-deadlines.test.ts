@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { Xoshiro128 } from '../statistics/random/index.js';
 import { type Block, meetDeadlines } from './meet-deadlines.js';
 
@@ -15,7 +16,7 @@ function bruteForce(rest: readonly Block[], time: number, deadline: number): boo
 }
 
 test('agrees with brute force', () => {
-  const count = Number(process.env.FUZZ_RUNS ?? 10_000);
+  const count = propertyRuns(10_000);
   const verdicts = { met: 0, missed: 0 };
   for (let seed = 1; seed <= count; seed++) {
     const random = new Xoshiro128([seed, 2, 3]);

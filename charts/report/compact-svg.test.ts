@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { compactSvg } from './compact-svg.js';
 
 /** Returns the points of a path made of `M`, `L` and `l` commands. */
@@ -32,7 +33,7 @@ test('a line passes through the same points, to within 0.1 pixels', () => {
         expect(isNear(found[at]), `${x},${y}`).toBe(true);
       }
     }),
-    { seed: 3, numRuns: 100 },
+    { numRuns: propertyRuns(100) },
   );
 });
 

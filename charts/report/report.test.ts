@@ -108,7 +108,7 @@ const curves = [
 ];
 
 describe('report.html', () => {
-  it('shows every section of results.json', async () => {
+  it('shows every section of results.json', { tags: 'slow' }, async () => {
     const run = { ...sampleRun(), results: fullResults(), violations: [...sampleViolations] };
     const page = await pageOf(run);
     for (const part of [
@@ -249,7 +249,7 @@ describe.skipIf(!hasBrowser)('in a browser (needs Chromium)', () => {
   }
   const overflow = 'document.scrollingElement.scrollWidth - document.documentElement.clientWidth';
 
-  it('can be zoomed, and its tables sorted', async () => {
+  it('can be zoomed, and its tables sorted', { tags: 'slow' }, async () => {
     await withReport({}, async (page) => {
       await page.locator('.panel canvas').first().waitFor();
       const chart = (await page.locator('.panel canvas').first().boundingBox())!;
@@ -263,13 +263,13 @@ describe.skipIf(!hasBrowser)('in a browser (needs Chromium)', () => {
     });
   });
 
-  it('is complete without scripts', async () => {
+  it('is complete without scripts', { tags: 'slow' }, async () => {
     await withReport({ javaScriptEnabled: false }, async (page) => {
       expect(await page.locator('figure svg:visible').count()).toBe(4);
     });
   });
 
-  it('fits on a phone, and on A4 without cutting off the last column', async () => {
+  it('fits on a phone, and on A4 without cutting off the last column', { tags: 'slow' }, async () => {
     await withReport({ viewport: { width: 390, height: 800 } }, async (page) => {
       expect(await page.evaluate(overflow)).toBe(0);
       // The A4 width of 210 mm, minus the margins.

@@ -5,7 +5,8 @@ import { type AddressInfo, createServer as createTcpServer, type Server, type So
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type BenchConfigInput, runBench } from '../../bench/index.js';
-import { runRkv, until, withFolder } from '../../bench/testing/run-rkv.js';
+import { callRkv } from '../../bench/testing/call-rkv.js';
+import { until, withFolder } from '../../bench/testing/run-rkv.js';
 import type { Results } from '../../results/schema.js';
 import { openDriver } from '../conformance.js';
 import { httpDriver } from './http.js';
@@ -242,7 +243,7 @@ test('a read-only load may measure HTML pages', async () => {
   await withFolder(async (folder) => {
     const load = ['--operations', 'get=1', '--max-operations', '50', '--duration', 'infinity', '--no-charts'];
     const to = ['--endpoint', `http://127.0.0.1:${port}/pages`, '--quiet', '--json'];
-    const { stdout, stderr } = await runRkv(['bench', 'run', ...to, ...load], folder);
+    const { stdout, stderr } = await callRkv(['bench', 'run', ...to, ...load], folder);
     expect(stderr).toBe('');
     expect((JSON.parse(stdout) as Results).total).toMatchObject({ ok: 50, failed: 0 });
   });
@@ -266,7 +267,7 @@ test('custom requests arrive as written, and replies count by their status', asy
   onTestFinished(() => void server.close());
   await withFolder(async (folder) => {
     const load = ['--workers', '2', '--max-operations', '400', '--duration', 'infinity', '--order', 'even'];
-    const { stdout, stderr } = await runRkv(
+    const { stdout, stderr } = await callRkv(
       [
         ...[
           'bench',

@@ -1,6 +1,6 @@
-// `RKV_FUZZ_SECONDS=60 npx vitest run drivers/http` fuzzes the parser for longer.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { expectSameInChunks, pushInChunks } from '../wire/testing/push-in-chunks.js';
 import { noBody, ReplyProtocolError, ReplyReader } from './reply-reader.js';
 
@@ -87,28 +87,22 @@ function chunked(body: Buffer, sizes: readonly number[], lineEnd: string): Buffe
   return [...parts, Buffer.from(`0${lineEnd}Trailer: 5${lineEnd}${lineEnd}`)];
 }
 
-const seconds = Number(process.env.RKV_FUZZ_SECONDS ?? 0);
-const effort = seconds > 0 ? { numRuns: 1e9, interruptAfterTimeLimit: seconds * 1000 } : { numRuns: 200 };
-const timeoutMs = (seconds + 60) * 1000;
+const effort = { numRuns: propertyRuns(200) };
 
 describe('ReplyReader', () => {
-  test(
-    'parses a cached head like a new one, also after other heads',
-    () => {
-      const turns = fc.array(fc.nat(1), { minLength: 4, maxLength: 12 });
-      fc.assert(
-        fc.property(fc.tuple(anyReply, anyReply), turns, (two, order) => {
-          const replies = order.map((index) => two[index]!);
-          let end = 0;
-          const cuts = replies.map((one) => (end += one.bytes.length));
-          const stream = Buffer.concat(replies.map((one) => one.bytes));
-          expect(read(stream, cuts)).toEqual(replies.map(({ seen }) => seen));
-        }),
-        effort,
-      );
-    },
-    timeoutMs,
-  );
+  test('parses a cached head like a new one, also after other heads', () => {
+    const turns = fc.array(fc.nat(1), { minLength: 4, maxLength: 12 });
+    fc.assert(
+      fc.property(fc.tuple(anyReply, anyReply), turns, (two, order) => {
+        const replies = order.map((index) => two[index]!);
+        let end = 0;
+        const cuts = replies.map((one) => (end += one.bytes.length));
+        const stream = Buffer.concat(replies.map((one) => one.bytes));
+        expect(read(stream, cuts)).toEqual(replies.map(({ seen }) => seen));
+      }),
+      effort,
+    );
+  });
 
   test('distinguishes heads that differ only in their last digit or Connection header', () => {
     for (const name of ['a', 'ab', 'abc', 'abcd']) {
@@ -125,55 +119,47 @@ describe('ReplyReader', () => {
     }
   });
 
-  test(
-    'parses the same replies for any header order and any split into chunks',
-    () => {
-      fc.assert(
-        fc.property(fc.array(anyReply, { maxLength: 6 }), fc.array(fc.nat(3000)), (replies, cuts) => {
-          const stream = Buffer.concat(replies.map((one) => one.bytes));
-          const expected = replies.map(({ seen }) => seen);
-          expect(read(stream, cuts)).toEqual(expected);
-          expect(read(stream, [...stream.keys()])).toEqual(expected);
-          expect(read(stream, cuts, 0)).toEqual(expected.map((one) => one.replace(/\|.*/s, '|')));
-        }),
-        effort,
-      );
-    },
-    timeoutMs,
-  );
+  test('parses the same replies for any header order and any split into chunks', () => {
+    fc.assert(
+      fc.property(fc.array(anyReply, { maxLength: 6 }), fc.array(fc.nat(3000)), (replies, cuts) => {
+        const stream = Buffer.concat(replies.map((one) => one.bytes));
+        const expected = replies.map(({ seen }) => seen);
+        expect(read(stream, cuts)).toEqual(expected);
+        expect(read(stream, [...stream.keys()])).toEqual(expected);
+        expect(read(stream, cuts, 0)).toEqual(expected.map((one) => one.replace(/\|.*/s, '|')));
+      }),
+      effort,
+    );
+  });
 
-  test(
-    'parses or rejects any bytes the same way however they are split',
-    () => {
-      const token = fc.constantFrom(
-        'HTTP/1.1 200 OK\r\n',
-        'HTTP/1.0 404\n',
-        'Content-Length: 3\r\n',
-        'Content-Length: ',
-        'Transfer-Encoding: chunked\r\n',
-        'Connection: close\r\n',
-        '\r\n',
-        '\n',
-        '3',
-        '0\r\n',
-        'abc',
-        ' ',
-        ';',
-        ':',
-      );
-      const parts = fc.array(fc.oneof(token, fc.string({ maxLength: 3, unit: 'binary-ascii' })), {
-        maxLength: 30,
-      });
-      fc.assert(
-        fc.property(parts, fc.array(fc.nat(200)), (texts, cuts) => {
-          const stream = Buffer.from(`HTTP/1.1 200 OK\r\n${texts.join('')}`);
-          expectSameInChunks(read, { stream, cuts, refusal: ReplyProtocolError });
-        }),
-        effort,
-      );
-    },
-    timeoutMs,
-  );
+  test('parses or rejects any bytes the same way however they are split', () => {
+    const token = fc.constantFrom(
+      'HTTP/1.1 200 OK\r\n',
+      'HTTP/1.0 404\n',
+      'Content-Length: 3\r\n',
+      'Content-Length: ',
+      'Transfer-Encoding: chunked\r\n',
+      'Connection: close\r\n',
+      '\r\n',
+      '\n',
+      '3',
+      '0\r\n',
+      'abc',
+      ' ',
+      ';',
+      ':',
+    );
+    const parts = fc.array(fc.oneof(token, fc.string({ maxLength: 3, unit: 'binary-ascii' })), {
+      maxLength: 30,
+    });
+    fc.assert(
+      fc.property(parts, fc.array(fc.nat(200)), (texts, cuts) => {
+        const stream = Buffer.from(`HTTP/1.1 200 OK\r\n${texts.join('')}`);
+        expectSameInChunks(read, { stream, cuts, refusal: ReplyProtocolError });
+      }),
+      effort,
+    );
+  });
 
   test('ends a body without a length at the close, and ignores bytes after the last reply', () => {
     const one = 'HTTP/1.1 200 OK\r\n\r\nall of it';

@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { ByteWriter, writeRequest } from '../wire/byte-writer.js';
 import type { RequestWord } from '../wire/request-builder.js';
 import { hasSafeHeaders, hasSafePath, writtenRequest } from './request.js';
@@ -63,7 +64,6 @@ describe('an HTTP command', () => {
         expect(decoded).toBe(Buffer.from(bytes).toString('latin1'));
         expect(decodeURIComponent(target!.slice(1, target!.lastIndexOf('?q=')))).toBe(path);
       }),
-      { seed: 37 },
     );
   });
 
@@ -89,7 +89,7 @@ describe('an HTTP command', () => {
         if (isSafe('/site/kv/', drawn(key)))
           expect(posix.normalize(`/site/kv/${key}`)).toMatch(/^\/site\/kv\/./);
       }),
-      { seed: 37, numRuns: 1000 },
+      { numRuns: propertyRuns(1000) },
     );
   });
 

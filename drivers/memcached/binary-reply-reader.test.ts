@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { expectSameInChunks, pushInChunks } from '../wire/testing/push-in-chunks.js';
 import { opcode, packetOf, replyMagic, requestMagic } from './binary-packet.js';
 import { BinaryReplyReader } from './binary-reply-reader.js';
@@ -105,7 +106,7 @@ describe('the binary reply parser', () => {
         const stream = Buffer.concat(all);
         expectSameInChunks(read, { stream, cuts, refusal: ReplyProtocolError });
       }),
-      { numRuns: 500 },
+      { numRuns: propertyRuns(500) },
     );
   });
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ByteSlots } from '../../bench/config/driver.js';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { builtInWriter } from './command-writer.js';
 
@@ -30,7 +31,7 @@ describe('built-in operations', () => {
         }
         expect(writer.take()?.toString('latin1')).toBe(expected);
       }),
-      { seed: 1, numRuns: 60 },
+      { numRuns: propertyRuns(60) },
     );
   });
 

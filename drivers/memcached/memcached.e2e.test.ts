@@ -8,7 +8,8 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { runRkv, withFolder } from '../../bench/testing/run-rkv.js';
+import { callRkv } from '../../bench/testing/call-rkv.js';
+import { withFolder } from '../../bench/testing/run-rkv.js';
 import type { TestStore } from '../../bench/testing/stores.js';
 import type { Results } from '../../results/schema.js';
 import { createAuthority, opensslMissing } from '../../server/testing/certificates.js';
@@ -30,7 +31,7 @@ const hasTls = String(spawnSync('memcached', ['-h']).stdout).includes('--enable-
 async function runLoad(url: string, folder: string, workers: number, ...words: string[]): Promise<Results> {
   const load = ['--endpoint', url, '--max-operations', '900', '--duration', 'infinity'];
   const flags = ['--workers', String(workers), '--no-charts', '--quiet', '--json'];
-  const { stdout, stderr } = await runRkv(['bench', 'run', ...load, ...flags, ...words], folder);
+  const { stdout, stderr } = await callRkv(['bench', 'run', ...load, ...flags, ...words], folder);
   expect(stderr).toBe('');
   return JSON.parse(stdout) as Results;
 }
@@ -147,7 +148,7 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
       await writeFile(join(folder, 'password'), 'open sesame\n');
       const to = ['--endpoint', `memcached://127.0.0.1:${store.port}`, '--user', 'app'];
       const load = ['--password-file', 'password', '--max-operations', '10', '--no-charts'];
-      const { code, stdout, stderr } = await runRkv(['bench', 'run', ...to, ...load], folder);
+      const { code, stdout, stderr } = await callRkv(['bench', 'run', ...to, ...load], folder);
       expect(code, stderr).toBe(0);
       expect(stdout + stderr).toMatch(/which holds \d+ keys/);
       expect(stdout + stderr).not.toContain('sesame');
@@ -157,7 +158,7 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
   test('rejects a command that only the text protocol has', async () => {
     await withFolder(async (folder) => {
       const command = ['--command', 'meta=mg {key} v', '--no-charts', '--preload'];
-      const { code, stdout, stderr } = await runRkv(
+      const { code, stdout, stderr } = await callRkv(
         ['bench', 'run', '--endpoint', url(), ...command],
         folder,
       );

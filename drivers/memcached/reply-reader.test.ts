@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { expectSameInChunks, pushInChunks } from '../wire/testing/push-in-chunks.js';
 import { ReplyProtocolError, ReplyReader, reply } from './reply-reader.js';
 
@@ -96,7 +97,7 @@ describe('the text reply parser', () => {
           expectSameInChunks(read, { stream, cuts, refusal: ReplyProtocolError });
         },
       ),
-      { numRuns: 500 },
+      { numRuns: propertyRuns(500) },
     );
   });
 

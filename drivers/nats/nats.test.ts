@@ -15,7 +15,6 @@ test('every key maps to a distinct name that NATS allows', () => {
       expect(name).not.toContain('..');
       expect(keyOfName(name)).toEqual(Buffer.from(key));
     }),
-    { seed: 18 },
   );
 });
 

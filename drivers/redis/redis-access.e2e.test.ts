@@ -2,13 +2,16 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { callRkv } from '../../bench/testing/call-rkv.js';
 import { redisCli } from '../../bench/testing/redis-cluster.js';
-import { runRkv, withFolder } from '../../bench/testing/run-rkv.js';
+import { withFolder } from '../../bench/testing/run-rkv.js';
 import { freePort, redisMissing, startRedis, startStore } from '../../bench/testing/stores.js';
 
 function run(endpoint: string, ...flags: string[]) {
   const short = ['--max-operations', '200', '--no-charts'];
-  return withFolder((folder) => runRkv(['bench', 'run', '--endpoint', endpoint, ...short, ...flags], folder));
+  return withFolder((folder) =>
+    callRkv(['bench', 'run', '--endpoint', endpoint, ...short, ...flags], folder),
+  );
 }
 
 describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () => {

@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import type { BenchConfigInput } from '../../bench/index.js';
+import { callRkv } from '../../bench/testing/call-rkv.js';
 import { redisCli, startRedisCluster } from '../../bench/testing/redis-cluster.js';
-import { runRkv, withFolder } from '../../bench/testing/run-rkv.js';
+import { withFolder } from '../../bench/testing/run-rkv.js';
 import { redisMissing, startRedis, type TestStore } from '../../bench/testing/stores.js';
 import { parseCommand } from '../../bench/workload/custom-commands/command-template.js';
 import { errorsOf, runLoad } from '../wire/testing/run-load.js';
@@ -81,7 +82,7 @@ describe.skipIf(redisMissing !== undefined)('on Redis', () => {
       ' ',
     );
     const { code, stdout, stderr } = await withFolder((folder) =>
-      runRkv([
+      callRkv([
         'bench',
         'run',
         '--endpoint',

@@ -1,7 +1,7 @@
-// Feeds both protocols valid replies, split into arbitrary chunks, and random bytes. For a longer run:
-// FUZZ_RUNS=1000000 npx vitest run drivers/sql/protocols.test.ts
+// Feeds both protocols valid replies, split into arbitrary chunks, and random bytes.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, type WireConnection } from '../wire/connection.js';
 import { endpointFromEnvironment } from './login-socket.js';
@@ -10,7 +10,7 @@ import { PostgresProtocol } from './postgres-protocol.js';
 import type { SqlStatement } from './statement.js';
 import type { SqlProtocol, SqlReplies } from './worker.js';
 
-const fuzzRuns = Number(process.env.FUZZ_RUNS ?? 1000);
+const fuzzRuns = propertyRuns(1000);
 
 const text = (isObserved: boolean): SqlStatement => ({
   text: 'SELECT value FROM t',
@@ -167,7 +167,7 @@ describe.each(protocols)('the $kind protocol', ({ kind, prepared, write, code })
           expect(events).toEqual(['opened', ...expected]);
         },
       ),
-      { seed: 37, numRuns: Math.ceil(fuzzRuns / 10) },
+      { numRuns: Math.ceil(fuzzRuns / 10) },
     );
   });
 
@@ -184,7 +184,7 @@ describe.each(protocols)('the $kind protocol', ({ kind, prepared, write, code })
           expect((error as Error).message).not.toBe('');
         }
       }),
-      { seed: 37, numRuns: fuzzRuns },
+      { numRuns: fuzzRuns },
     );
   });
 });

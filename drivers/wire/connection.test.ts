@@ -72,7 +72,7 @@ test('an operation that times out during the backoff fails at once', async () =>
   expect(ended).toEqual([1]);
 });
 
-test('a reconnection attempt times out even if no operation is waiting', async () => {
+test('a reconnection attempt times out even if no operation is waiting', { tags: 'slow' }, async () => {
   const { connection, sockets } = await openTo([1, 3]);
   sockets[0]!.destroy();
   await vi.waitUntil(() => sockets.length === 3 && connection.ready, deadline);

@@ -51,7 +51,7 @@ describe('anti-entropy', () => {
     expect(last.versionOf(position, key)).toBe(1);
   });
 
-  it('does not sync because of in-flight writes', () => {
+  it('does not sync because of in-flight writes', { tags: 'slow' }, () => {
     const { net } = cluster({ treeExchangeMs: 20 });
     put(net, 100);
     let version = 2;

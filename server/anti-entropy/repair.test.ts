@@ -196,7 +196,9 @@ describe('a repair request', () => {
 });
 
 describe('replica comparison', () => {
-  it('finds and restores a missing or stale key on one replica, then finds no difference', () => {
+  it('finds and restores a missing or stale key on one replica, then finds no difference', {
+    tags: 'slow',
+  }, () => {
     for (const missing of [true, false]) {
       const { net } = cluster([a, b, c], 2, { treeExchangeMs: 500 });
       put(net, 200);

@@ -43,7 +43,6 @@ describe('the reply parser', () => {
         }
         expect(read).toEqual(replies);
       }),
-      { seed: 1 },
     );
   });
 

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import counter from '../../bin/templates/vnode.js';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { checkedVnode } from '../extensions/vnode-definition.js';
 import type { SimulatedClient } from '../testing/simulation/cluster/simulated-client.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
@@ -291,27 +292,31 @@ it.each([
   ['in memory', {}],
   ['on a disk', disk],
   ['on a disk, and atomic requests', { ...disk, consistency: 'atomic' as const }],
-])('a cache that handles invalidations holds no stale value, with records %s', (_, options) => {
-  const steps = fc.array(fc.tuple(fc.nat(2), anyCommand, fc.nat(9)), { maxLength: 40 });
-  fc.assert(
-    fc.property(steps, (commands) => {
-      const cluster = new SimulatedCluster({ nodes: 1, seed: 1, ...options });
-      const clients = [0, 1, 2].map(() => new CachingClient(cluster.client(0)));
-      for (const [client, command, waitMs] of commands) {
-        clients[client]!.send(...command);
-        if (waitMs > 4) cluster.run(waitMs);
-      }
-      cluster.runUntil('all replies', () => clients.every((client) => client.listen()));
-      cluster.run(300);
-      const truth = cluster.client(0);
-      truth.send('MGET', 'a', 'b');
-      cluster.runUntil('the truth', () => truth.replies.length === 1);
-      const values = truth.replies[0]!.split(' ');
-      for (const client of clients) {
-        client.listen();
-        for (const [key, value] of client.cache) expect(value, key).toBe(values['ab'.indexOf(key)]);
-      }
-    }),
-    { seed: 1, numRuns: 100 },
-  );
-});
+])(
+  'a cache that handles invalidations holds no stale value, with records %s',
+  { tags: 'slow' },
+  (_, options) => {
+    const steps = fc.array(fc.tuple(fc.nat(2), anyCommand, fc.nat(9)), { maxLength: 40 });
+    fc.assert(
+      fc.property(steps, (commands) => {
+        const cluster = new SimulatedCluster({ nodes: 1, seed: 1, ...options });
+        const clients = [0, 1, 2].map(() => new CachingClient(cluster.client(0)));
+        for (const [client, command, waitMs] of commands) {
+          clients[client]!.send(...command);
+          if (waitMs > 4) cluster.run(waitMs);
+        }
+        cluster.runUntil('all replies', () => clients.every((client) => client.listen()));
+        cluster.run(300);
+        const truth = cluster.client(0);
+        truth.send('MGET', 'a', 'b');
+        cluster.runUntil('the truth', () => truth.replies.length === 1);
+        const values = truth.replies[0]!.split(' ');
+        for (const client of clients) {
+          client.listen();
+          for (const [key, value] of client.cache) expect(value, key).toBe(values['ab'.indexOf(key)]);
+        }
+      }),
+      { numRuns: propertyRuns(100) },
+    );
+  },
+);

@@ -7,6 +7,7 @@ const quorum = { n: 3, r: 2, w: 2 };
 describe('a command with thousands of keys', () => {
   it.each([1, 3])(
     'behaves as it does with few keys on %i nodes, and keeps its place in the pipeline',
+    { tags: 'slow' },
     (nodes) => {
       const cluster = new SimulatedCluster({ nodes, seed: 1, quorum });
       if (nodes > 1) cluster.form();
@@ -66,7 +67,7 @@ describe('a reply of many megabytes', () => {
 });
 
 describe('a client that requests many large values at once', () => {
-  it('gets them as fast as it reads and is not disconnected', () => {
+  it('gets them as fast as it reads and is not disconnected', { tags: 'slow' }, () => {
     const limits = { clientOutputBytesMax: 4 << 20, valueBytesMax: 1 << 20 };
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1, quorum: { n: 1, r: 1, w: 1 }, limits });
     cluster.form();

@@ -30,7 +30,7 @@ describe('MULTI', () => {
     ]);
   });
 
-  it.each([1, 3])('runs long queues and long commands on %i nodes', (nodes) => {
+  it.each([1, 3])('runs long queues and long commands on %i nodes', { tags: 'slow' }, (nodes) => {
     const counts = Array.from({ length: 1200 }, (_, i) => i + 1);
     const long = `EXISTS ${counts.map(() => 'n').join(' ')}`;
     const found = replies(['MULTI', ...counts.map(() => 'INCR n'), long, 'PING', 'EXEC', 'GET n'], nodes);

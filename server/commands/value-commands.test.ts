@@ -82,7 +82,7 @@ describe('value ranges', () => {
     expect([told('GETDEL k'), told('GETDEL k'), told('GET k')]).toEqual(['Hallo', 'nil', 'nil']);
   });
 
-  it('cannot exceed the value size limit, which the error states', () => {
+  it('cannot exceed the value size limit, which the error states', { tags: 'slow' }, () => {
     const cluster = three(5);
     const tooLarge = 'ERR string exceeds maximum allowed size (proto-max-bulk-len): at most 8388608 bytes';
     expect(ask(cluster, 0, 'SETRANGE k 8388608 x')).toBe(tooLarge);

@@ -26,7 +26,6 @@ describe('the sum of two long doubles', () => {
       fc.property(integer, integer, (a, b) => {
         expect(sum(String(a), String(b))).toBe(String(a + b));
       }),
-      { seed: 1 },
     );
   });
 

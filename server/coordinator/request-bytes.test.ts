@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { emptyRange, rangeOf } from '../byte-range.js';
 import { RequestBytes } from './fallback-retries.js';
 
-it('returns the stored bytes until they are overwritten, and never wrong bytes', () => {
+it('returns the stored bytes until they are overwritten, and never wrong bytes', { tags: 'slow' }, () => {
   const capacity = 256 * 1024;
   const lengths = fc.tuple(fc.nat(60), fc.nat(9000));
   fc.assert(
@@ -28,7 +29,7 @@ it('returns the stored bytes until they are overwritten, and never wrong bytes',
         expect(range.bytes.subarray(range.start, range.end).equals(value)).toBe(true);
       }
     }),
-    { numRuns: 200 },
+    { numRuns: propertyRuns(200) },
   );
 });
 

@@ -55,25 +55,31 @@ describe('all keys of a cluster', () => {
     { nodes: 3, quorum: { n: 1, r: 1, w: 1 } },
     { nodes: 3, quorum: { n: 3, r: 2, w: 2 } },
     { nodes: 5, quorum: { n: 3, r: 1, w: 3 } },
-  ])('are returned exactly once by KEYS, SCAN and DBSIZE on every node: $nodes nodes, $quorum', (options) => {
-    for (let seed = 1; seed <= 2; seed++) {
-      const cluster = clusterWith(names, { ...options, seed });
-      for (let node = 0; node < options.nodes; node++) {
-        const client = cluster.client(node);
-        expect(sorted(ask(cluster, client, 'KEYS', '*'))).toEqual([...names].sort());
-        expect(ask(cluster, client, 'DBSIZE')).toBe(String(names.length));
-        expect(ask(cluster, client, 'DBSIZE')).toBe(String(names.length));
-        expect(sorted(ask(cluster, client, 'KEYS', 'key1?'))).toEqual(
-          names.filter((name) => /^key1.$/.test(name)).sort(),
-        );
-        for (const count of ['1', '7', '1000'])
-          expect(scanAll(cluster, () => client, ['COUNT', count]).sort()).toEqual([...names].sort());
-        expect(names).toContain(ask(cluster, client, 'RANDOMKEY'));
+  ])(
+    'are returned exactly once by KEYS, SCAN and DBSIZE on every node: $nodes nodes, $quorum',
+    { tags: 'slow' },
+    (options) => {
+      for (let seed = 1; seed <= 2; seed++) {
+        const cluster = clusterWith(names, { ...options, seed });
+        for (let node = 0; node < options.nodes; node++) {
+          const client = cluster.client(node);
+          expect(sorted(ask(cluster, client, 'KEYS', '*'))).toEqual([...names].sort());
+          expect(ask(cluster, client, 'DBSIZE')).toBe(String(names.length));
+          expect(ask(cluster, client, 'DBSIZE')).toBe(String(names.length));
+          expect(sorted(ask(cluster, client, 'KEYS', 'key1?'))).toEqual(
+            names.filter((name) => /^key1.$/.test(name)).sort(),
+          );
+          for (const count of ['1', '7', '1000'])
+            expect(scanAll(cluster, () => client, ['COUNT', count]).sort()).toEqual([...names].sort());
+          expect(names).toContain(ask(cluster, client, 'RANDOMKEY'));
+        }
       }
-    }
-  });
+    },
+  );
 
-  it('are returned once by a SCAN that switches nodes while other keys are added and removed', () => {
+  it('are returned once by a SCAN that switches nodes while other keys are added and removed', {
+    tags: 'slow',
+  }, () => {
     for (let seed = 1; seed <= 4; seed++) {
       const cluster = clusterWith(names, { seed });
       const clients = [0, 1, 2].map((node) => cluster.client(node));
@@ -94,7 +100,7 @@ describe('all keys of a cluster', () => {
     }
   });
 
-  it('exclude deleted keys, even if a replica missed the delete', () => {
+  it('exclude deleted keys, even if a replica missed the delete', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 2; seed++) {
       const cluster = clusterWith(names, { seed });
       cluster.cut(0, 2);

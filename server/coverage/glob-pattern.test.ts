@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { GlobPattern, match, noMatch, tooCostly } from './glob-pattern.js';
 
 function isMatch(pattern: string, key: string): boolean {
@@ -51,7 +52,7 @@ describe('a glob pattern', () => {
         fc.pre(key !== '');
         expect(isMatch(pattern, key)).toBe(plainMatch(pattern, key));
       }),
-      { numRuns: 3000 },
+      { numRuns: propertyRuns(3000) },
     );
   });
 

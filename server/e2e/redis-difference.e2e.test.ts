@@ -7,14 +7,13 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import type * as ServerModule from '../index.js';
 import { redisMissing, startRedis } from '../testing/redis-server.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = resolve(root, process.env.RKV_DIST ?? 'dist');
 const server = (await import(pathToFileURL(join(dist, 'server', 'index.js')).href)) as typeof ServerModule;
-
-const seed = Number(process.env.RKV_SEED ?? 20_260_101);
 
 const key = fc.constantFrom('a', 'b', 'c', '', 'key:{1}', 'x'.repeat(300));
 const value = fc.oneof(
@@ -252,7 +251,7 @@ describe.skipIf(redisMissing !== undefined)(`rkv and Redis (skipped where ${redi
         const [told, ownTold] = untimed(theirs.replace(/^:\d/, ''), own);
         expect(ownTold).toBe(told);
       }),
-      { seed, numRuns: 150, interruptAfterTimeLimit: 8000 },
+      { numRuns: propertyRuns(150), interruptAfterTimeLimit: 8000 },
     );
   });
 });

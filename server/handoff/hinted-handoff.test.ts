@@ -1,6 +1,7 @@
 /** A fallback's records must reach their owner intact, despite network and node failures. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { emptyRecordView } from '../storage/index.js';
 import { HandoffNet, type HandoffNode } from '../testing/handoff-net.js';
 import { transferMessageKind } from '../transfer/transfer-message.js';
@@ -268,7 +269,7 @@ describe('hinted handoff', () => {
     expect(owner.handoff.transfers()).toHaveLength(0);
   });
 
-  it('loses and duplicates no record under any network fault or node crash', () => {
+  it('loses and duplicates no record under any network fault or node crash', { tags: 'slow' }, () => {
     const step = fc.record({
       kind: fc.constantFrom(
         ...['deliver', 'deliver', 'deliver', 'pass', 'pass', 'write'],
@@ -314,7 +315,7 @@ describe('hinted handoff', () => {
         for (const [key, least] of expected)
           expect(owner.versionOf(partition, key) ?? 0, key).toBeGreaterThanOrEqual(least);
       }),
-      { numRuns: 60 },
+      { numRuns: propertyRuns(60) },
     );
   });
 });

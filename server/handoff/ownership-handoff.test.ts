@@ -1,6 +1,7 @@
 /** A partition must reach its next owner intact, despite concurrent writes and network and node failures. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { HandoffNet, type HandoffNode } from '../testing/handoff-net.js';
 
 const [a, b, c] = ['a@host', 'b@host', 'c@host'] as const;
@@ -291,7 +292,9 @@ describe('ownership handoff', () => {
     ).toBe(true);
   });
 
-  it('loses no acknowledged write under any network fault, node crash or timing of the ownership change', () => {
+  it('loses no acknowledged write under any network fault, node crash or timing of the ownership change', {
+    tags: 'slow',
+  }, () => {
     const step = fc.record({
       kind: fc.constantFrom(
         ...['deliver', 'deliver', 'deliver', 'deliver', 'pass', 'pass', 'write', 'write'],
@@ -354,7 +357,7 @@ describe('ownership handoff', () => {
         for (const [key, least] of expected)
           expect(last.versionOf(partition, key) ?? 0, key).toBeGreaterThanOrEqual(least);
       }),
-      { numRuns: 60 },
+      { numRuns: propertyRuns(60) },
     );
   });
 });

@@ -1,6 +1,7 @@
 /** Every record must reach its owners in the future ring, despite concurrent writes and node failures. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { KeyPlacement, nodeName } from '../ring/index.js';
 import { emptyRecordView } from '../storage/index.js';
 import { HandoffNet, type HandoffNetOptions } from '../testing/handoff-net.js';
@@ -43,7 +44,7 @@ describe('handoff during a ring resize', () => {
   });
 
   // Found by npm run sim -- --seed 114886358041368 --minutes 1: the copy that stays at a node was never complete.
-  it('completes even if one key is written continuously', () => {
+  it('completes even if one key is written continuously', { tags: 'slow' }, () => {
     const { net, write, missing } = resizing(32, 8, { syncMs: () => 5 });
     for (let i = 0; i < 200; i++) write(`k${i}`, 1);
     net.teach();
@@ -115,7 +116,7 @@ describe('handoff during a ring resize', () => {
     expect(net.nodes.flatMap(({ handoff }) => handoff.transfers())).toEqual([]);
   });
 
-  it('loses no record under message loss, duplication, partitions and crashes', () => {
+  it('loses no record under message loss, duplication, partitions and crashes', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(
         fc.constantFrom([8, 16], [16, 8], [8, 64]),
@@ -151,7 +152,7 @@ describe('handoff during a ring resize', () => {
           expect(told()).toBe(from);
         },
       ),
-      { numRuns: 40 },
+      { numRuns: propertyRuns(40) },
     );
   });
 });

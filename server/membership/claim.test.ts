@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { stripe } from '../ring/index.js';
 import { claim, joinMovesMax, unowned } from './claim.js';
 
@@ -12,7 +13,9 @@ describe('claim', () => {
     expect(movesBetween(new Int16Array(16), owners)).toBe(10);
   });
 
-  it('moves at most ceil(Q/S) + 4 partitions per join from 1 to 20 members, and spaces six or more', () => {
+  it('moves at most ceil(Q/S) + 4 partitions per join from 1 to 20 members, and spaces six or more', {
+    tags: 'slow',
+  }, () => {
     for (const ringSize of ringSizes) {
       for (const seed of ringSize < 512 ? [1, 2] : [1]) {
         let before: Int16Array = new Int16Array(ringSize);
@@ -31,7 +34,7 @@ describe('claim', () => {
     }
   });
 
-  it('spaces the ring whenever four members or more are left after one leaves', () => {
+  it('spaces the ring whenever four members or more are left after one leaves', { tags: 'slow' }, () => {
     for (const ringSize of ringSizes) {
       let owners = stripe(ringSize, 12);
       for (let members = 11; members >= 1; members--) {
@@ -44,7 +47,9 @@ describe('claim', () => {
     }
   });
 
-  it('is balanced, deterministic and stable for any owners, and stays within the bound if no member leaves', () => {
+  it('is balanced, deterministic and stable for any owners, and stays within the bound if no member leaves', {
+    tags: 'slow',
+  }, () => {
     const owned = fc.constantFrom(8, 16, 64).chain((ringSize) =>
       fc.integer({ min: 1, max: 20 }).chain((members) =>
         fc.record({
@@ -66,11 +71,11 @@ describe('claim', () => {
         expect(claim({ before, members, seed })).toEqual(owners);
         expect(claim({ before: owners, members, seed: seed + 1 })).toEqual(owners);
       }),
-      { numRuns: 300 },
+      { numRuns: propertyRuns(300) },
     );
   });
 
-  it('stays within the bound and spaces the ring when several members join at once', () => {
+  it('stays within the bound and spaces the ring when several members join at once', { tags: 'slow' }, () => {
     const step = fc.record({
       ringSize: fc.constantFrom(...ringSizes),
       members: fc.integer({ min: 1, max: 12 }),
@@ -86,7 +91,7 @@ describe('claim', () => {
         expect(movesBetween(before, owners)).toBeLessThanOrEqual(bound);
         if (members >= 5) expect(windowsWithRepeats(owners, 4)).toBe(0);
       }),
-      { numRuns: 100 },
+      { numRuns: propertyRuns(100) },
     );
   });
 });

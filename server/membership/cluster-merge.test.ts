@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { nodeName } from '../ring/index.js';
 import { coreDigest, decodeDelta, decodeState, encodeDelta, encodeState } from './cluster-encoding.js';
 import { mergeStates } from './cluster-merge.js';
@@ -61,14 +62,14 @@ const anyState: fc.Arbitrary<ClusterState> = fc
   });
 
 describe('merging states', () => {
-  it('is commutative, associative and idempotent', () => {
+  it('is commutative, associative and idempotent', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(anyState, anyState, anyState, (a, b, c) => {
         expect(text(mergeStates(a, b))).toBe(text(mergeStates(b, a)));
         expect(text(mergeStates(mergeStates(a, b), c))).toBe(text(mergeStates(a, mergeStates(b, c))));
         expect(text(mergeStates(a, a))).toBe(text(a));
       }),
-      { numRuns: 500 },
+      { numRuns: propertyRuns(500) },
     );
   });
 
@@ -79,20 +80,20 @@ describe('merging states', () => {
         expect(text(mergeStates(merged, a))).toBe(text(merged));
         expect(text(mergeStates(b, merged))).toBe(text(merged));
       }),
-      { numRuns: 300 },
+      { numRuns: propertyRuns(300) },
     );
   });
 });
 
 describe('a serialized state', () => {
-  it('round-trips, and equal states serialize identically', () => {
+  it('round-trips, and equal states serialize identically', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(anyState, (state) => {
         expect(decodeState(text(state))).toEqual(state);
         expect(text(decodeState(text(state)))).toBe(text(state));
         expect(coreDigest(decodeState(text(state)))).toBe(coreDigest(state));
       }),
-      { numRuns: 300 },
+      { numRuns: propertyRuns(300) },
     );
   });
 
@@ -108,7 +109,7 @@ describe('a serialized state', () => {
 });
 
 describe('gossip', () => {
-  it('makes two states equal in one round, and sends only what differs', () => {
+  it('makes two states equal in one round, and sends only what differs', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(anyState, anyState, (first, second) => {
         const member = {
@@ -128,7 +129,7 @@ describe('gossip', () => {
         expect(text(merged)).toBe(text(back));
         expect(mergeDelta(merged, answer.delta)).toBe(merged);
       }),
-      { numRuns: 300 },
+      { numRuns: propertyRuns(300) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { type NodeName, nodeName } from '../ring/index.js';
 import { SeededRandom } from './claim.js';
 import { completeTransition, type MembershipView, tick } from './claimant.js';
@@ -215,7 +216,9 @@ class Cluster {
 }
 
 describe('a cluster that gossips over an unreliable network', () => {
-  it('never has two decisions for one term and epoch, and converges once the network heals', () => {
+  it('never has two decisions for one term and epoch, and converges once the network heals', {
+    tags: 'slow',
+  }, () => {
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 2, max: 5 }), (seed, members) => {
         const cluster = new Cluster(seed, members);
@@ -234,7 +237,7 @@ describe('a cluster that gossips over an unreliable network', () => {
         for (const owner of state.decision.owners)
           expect(membersWith(state, 'valid'), describeStates(cluster)).toContain(owner);
       }),
-      { numRuns: 150 },
+      { numRuns: propertyRuns(150) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { type NodeName, nodeName } from '../ring/index.js';
 import { completeTransition, tick } from './claimant.js';
 import { encodeState } from './cluster-encoding.js';
@@ -176,7 +177,7 @@ describe('plan and commit', () => {
     }
   });
 
-  it('preserve all claim invariants through any joins and leaves', () => {
+  it('preserve all claim invariants through any joins and leaves', { tags: 'slow' }, () => {
     const step = fc.record({ joins: fc.nat(3), leaves: fc.nat(2), at: fc.nat(), seed: fc.nat() });
     fc.assert(
       fc.property(
@@ -212,7 +213,7 @@ describe('plan and commit', () => {
           }
         },
       ),
-      { numRuns: 60 },
+      { numRuns: propertyRuns(60) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { type NodeName, nodeName } from '../ring/index.js';
 import { completeTransition, tick } from './claimant.js';
 import { mergeStates } from './cluster-merge.js';
@@ -108,7 +109,7 @@ describe('a resize', () => {
         expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
         if (members >= 4 && to > 8) expect(listsWithRepeatedNodes(owners, 3)).toBe(0);
       }),
-      { numRuns: 60 },
+      { numRuns: propertyRuns(60) },
     );
   });
 });

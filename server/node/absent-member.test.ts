@@ -38,7 +38,7 @@ const set = (value: string) => (key: string) => ['SET', key, `${value}${key}`];
 const get = (key: string) => ['GET', key];
 
 describe('a stopped member', () => {
-  it('fails no request, because a fallback completes the quorum', () => {
+  it('fails no request, because a fallback completes the quorum', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = formed({ seed });
       const client = cluster.client(0);
@@ -109,7 +109,7 @@ describe('a value on a live primary', () => {
     expect(named).toEqual(keys.map((key) => expect.stringContaining(`ok ${key} `)));
   };
 
-  it('is found, however quickly fallbacks reply with not-found', () => {
+  it('is found, however quickly fallbacks reply with not-found', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 5; seed++) {
       const two = crashed({ n: 3, r: 2, w: 2 }, 5, [1, 3], seed);
       for (const node of [0, 2, 4]) findsAll(two, node, 2);
@@ -118,7 +118,9 @@ describe('a value on a live primary', () => {
     }
   });
 
-  it('is not reported missing by fallbacks when the only live primary has lost its data', () => {
+  it('is not reported missing by fallbacks when the only live primary has lost its data', {
+    tags: 'slow',
+  }, () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = formed({ seed, syncMs: () => 1 });
       all(cluster, cluster.client(0), set(''));
@@ -190,6 +192,7 @@ it.each([
   },
 ])(
   '$form reads the primary that has the value, beside one that missed it and one that is down',
+  { tags: 'slow' },
   ({ words, expected }) => {
     for (let seed = 1; seed <= 3; seed++) {
       const cluster = formed({ seed, nodes: 4, handoffLimits: { outgoingMax: 0 } });

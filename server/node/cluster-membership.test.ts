@@ -17,7 +17,7 @@ import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluste
 const seeds = [1, 2, 3];
 
 describe('standalone nodes', () => {
-  it('form the tutorial cluster by join, plan and commit', () => {
+  it('form the tutorial cluster by join, plan and commit', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true });
       joinAll(cluster, 3);
@@ -39,7 +39,7 @@ describe('standalone nodes', () => {
 });
 
 describe('a cluster formed from nodes with existing keys', () => {
-  it('serves all keys from every node, with three copies, once it has settled', () => {
+  it('serves all keys from every node, with three copies, once it has settled', { tags: 'slow' }, () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true });
       for (const number of range(3)) {

@@ -4,20 +4,17 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { isRingReady, membersWith } from '../membership/index.js';
 import { nodeName } from '../ring/index.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
 const nodes = 8;
-/**
- * The seed for random operator commands. RKV_OPERATOR_SEED overrides it and RKV_OPERATOR_RUNS sets the number
- * of runs.
- */
-const operatorSeed = Number(process.env.RKV_OPERATOR_SEED ?? 20261125);
-const operatorRuns = Number(process.env.RKV_OPERATOR_RUNS ?? 6);
 
 describe('a cluster of eight', () => {
-  it('is spaced and balanced, and loses nothing when members leave, are replaced or are force-replaced', () => {
+  it('is spaced and balanced, and loses nothing when members leave, are replaced or are force-replaced', {
+    tags: 'slow',
+  }, () => {
     const cluster = new SimulatedCluster({ nodes: nodes + 2, seed: 8, areAlone: true, ringSize: 32 });
     for (let number = 1; number < nodes; number++) admin(cluster, number, 'RKV.JOIN', place(0));
     commit(cluster);
@@ -63,7 +60,7 @@ describe('a cluster of eight', () => {
     expectSpaced(cluster, 9);
   });
 
-  it('converges on one ring after any operator commands under network faults', () => {
+  it('converges on one ring after any operator commands under network faults', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.nat(1000), fc.array(action, { minLength: 6, maxLength: 24 }), (seed, actions) => {
         const cluster = new SimulatedCluster({ nodes, seed, ringSize: 32 });
@@ -73,7 +70,7 @@ describe('a cluster of eight', () => {
         for (const { number } of cluster.machines) cluster.thaw(number);
         cluster.runUntil('rest', () => isAtRest(cluster), 120_000);
       }),
-      { seed: operatorSeed, numRuns: operatorRuns },
+      { numRuns: propertyRuns(6) },
     );
   });
 });

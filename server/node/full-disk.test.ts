@@ -26,23 +26,27 @@ const setAll = (value: string, ...options: string[]) => keys.map((key) => ['SET'
 const getAll = keys.map((key) => ['GET', key]);
 
 describe('a cluster with a full member', () => {
-  it.each([0, 1, 2])('takes every write through every node while member %i is full', (full) => {
-    const cluster = clusterOf({});
-    repliesTo(cluster, 0, setAll('old'));
-    cluster.disks[full]!.isFull = true;
-    for (const node of [0, 1, 2])
-      for (const options of [[], ['XX']]) {
-        const value = `via${node}${options}`;
-        expect(new Set(repliesTo(cluster, node, setAll(value, ...options)))).toEqual(new Set(['OK']));
-        expect(new Set(repliesTo(cluster, full, getAll))).toEqual(new Set([value]));
-      }
-  });
+  it.each([0, 1, 2])(
+    'takes every write through every node while member %i is full',
+    { tags: 'slow' },
+    (full) => {
+      const cluster = clusterOf({});
+      repliesTo(cluster, 0, setAll('old'));
+      cluster.disks[full]!.isFull = true;
+      for (const node of [0, 1, 2])
+        for (const options of [[], ['XX']]) {
+          const value = `via${node}${options}`;
+          expect(new Set(repliesTo(cluster, node, setAll(value, ...options)))).toEqual(new Set(['OK']));
+          expect(new Set(repliesTo(cluster, full, getAll))).toEqual(new Set([value]));
+        }
+    },
+  );
 
   it.each([
     { quorum: { n: 1, r: 1, w: 1 }, full: [1] },
     { quorum: { n: 3, r: 1, w: 3 }, full: [1] },
     { quorum: { n: 3, r: 2, w: 2 }, full: [1, 2] },
-  ])('acknowledges no write that a read could miss: %j', ({ quorum, full }) => {
+  ])('acknowledges no write that a read could miss: %j', { tags: 'slow' }, ({ quorum, full }) => {
     for (const options of [[], ['XX']]) {
       const cluster = clusterOf({ nodes: 5, quorum });
       repliesTo(cluster, 0, setAll('old'));

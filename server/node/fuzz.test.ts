@@ -5,6 +5,7 @@
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { rangeOf } from '../byte-range.js';
 import { commandSpecs } from '../commands/command-specs.js';
 import { decodeEntries, encodeEntries } from '../coverage/index.js';
@@ -19,8 +20,6 @@ import {
 } from '../protocol/index.js';
 import { emptyRecordView } from '../storage/index.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
-
-const seed = Number(process.env.RKV_SEED ?? 1);
 
 interface Change {
   readonly kind: 'set' | 'cut' | 'double' | 'insert';
@@ -66,7 +65,7 @@ const corpus = commandSpecs
   );
 
 describe('mutated bytes', () => {
-  it('from clients cause a reply or close that connection', () => {
+  it('from clients cause a reply or close that connection', { tags: 'slow', timeout: 30_000 }, () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const good = cluster.client(0);
     let pings = 0;
@@ -90,11 +89,14 @@ describe('mutated bytes', () => {
           expect(good.replies.at(-1)).toBe('PONG');
         },
       ),
-      { seed, numRuns: 1500, interruptAfterTimeLimit: 6000 },
+      { numRuns: propertyRuns(1500), interruptAfterTimeLimit: 6000 },
     );
-  }, 30_000);
+  });
 
-  it('from nodes are parsed or rejected, even with a valid checksum', () => {
+  it('from nodes are parsed or rejected, even with a valid checksum', {
+    tags: 'slow',
+    timeout: 30_000,
+  }, () => {
     const body = frames().subarray(frameHeaderBytes);
     fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 5 }), (changes) => {
@@ -117,9 +119,9 @@ describe('mutated bytes', () => {
           at = next;
         }
       }),
-      { seed, numRuns: 5000, interruptAfterTimeLimit: 6000 },
+      { numRuns: propertyRuns(5000), interruptAfterTimeLimit: 6000 },
     );
-  }, 30_000);
+  });
 });
 
 /** Builds one frame with a message of every type. */

@@ -29,7 +29,9 @@ describe('a cluster after a member was down', () => {
     expect(cluster.logs.some(({ event, kind }) => event === 'handoff-sent' && kind === 'hinted')).toBe(true);
   });
 
-  it('loses no acknowledged write and undoes no delete under any partitions and freezes', () => {
+  it('loses no acknowledged write and undoes no delete under any partitions and freezes', {
+    tags: 'slow',
+  }, () => {
     for (let seed = 1; seed <= 8; seed++) {
       const { cluster, stored } = observedCluster(4, seed);
       cluster.form();

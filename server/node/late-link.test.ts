@@ -35,7 +35,7 @@ function slowDown(seed: number) {
 }
 
 describe('a delayed link', () => {
-  it('is closed even if never silent, and delivers no message past the age limit', () => {
+  it('is closed even if never silent, and delivers no message past the age limit', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 5; seed++) {
       const { cluster, ages } = slowDown(seed);
       const reasons = cluster.logs.filter(({ event }) => event === 'link-down').map(({ reason }) => reason);

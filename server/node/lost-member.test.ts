@@ -16,7 +16,7 @@ function joined(seed: number): SimulatedCluster {
 }
 
 describe('a member that lost its data and starts standalone', () => {
-  it('is readmitted and repaired by its cluster, whichever member it was', () => {
+  it('is readmitted and repaired by its cluster, whichever member it was', { tags: 'slow' }, () => {
     for (const lost of [0, 1, 2]) {
       const cluster = joined(lost + 1);
       cluster.wipe(lost);

@@ -49,7 +49,7 @@ class Load {
 }
 
 describe('a formed cluster under load', () => {
-  it('adds and removes a member without losing an acknowledged write', () => {
+  it('adds and removes a member without losing an acknowledged write', { tags: 'slow' }, () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true });
       admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001');
@@ -94,7 +94,9 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('replaces a crashed claimant, keeps the staged changes, and readmits the old claimant', () => {
+  it('replaces a crashed claimant, keeps the staged changes, and readmits the old claimant', {
+    tags: 'slow',
+  }, () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 4, seed });
       cluster.form();
@@ -165,7 +167,7 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('force-removes a dead member, and informs it when it returns', () => {
+  it('force-removes a dead member, and informs it when it returns', { tags: 'slow' }, () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 4, seed });
       cluster.form();
@@ -192,7 +194,7 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('moves all data of a member to its replacement', () => {
+  it('moves all data of a member to its replacement', { tags: 'slow' }, () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 4, seed, areAlone: true });
       joinAll(cluster, 3);

@@ -21,7 +21,9 @@ describe('nodes that hold data', () => {
           expect(ask(cluster, client, 'GET', `node${number}-k${i}`), `at node ${at}`).toBe(`v${number}-${i}`);
   });
 
-  it('lose no acknowledged write while members join, leave and are partitioned under load', () => {
+  it('lose no acknowledged write while members join, leave and are partitioned under load', {
+    tags: 'slow',
+  }, () => {
     for (let seed = 1; seed <= 6; seed++) {
       const cluster = new SimulatedCluster({ nodes: 5, seed, areAlone: true });
       for (const number of [1, 2]) admin(cluster, number, 'RKV.JOIN', '127.0.0.1:7001');
@@ -57,7 +59,7 @@ describe('nodes that hold data', () => {
   });
 
   // Found in the log of npm run sim -- --seed 84385857387783: after each vote the partition was sent back whole.
-  it('do not hand back atomic writes while they are receiving partitions', () => {
+  it('do not hand back atomic writes while they are receiving partitions', { tags: 'slow' }, () => {
     const cluster = new SimulatedCluster({
       nodes: 4,
       members: 3,

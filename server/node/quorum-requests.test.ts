@@ -75,7 +75,7 @@ describe('a request with a custom quorum', () => {
     ]);
   });
 
-  it('reaches the other members, and is seen by plain requests', () => {
+  it('reaches the other members, and is seen by plain requests', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = new SimulatedCluster({ nodes: 3, seed });
       cluster.form();

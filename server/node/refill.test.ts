@@ -8,7 +8,9 @@ import type { Storage } from '../storage/index.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
 describe('an in-memory cluster, n=3 w=3', () => {
-  it('keeps 3,000 of 3,000 keys when each of three nodes restarts empty, a minute apart', () => {
+  it('keeps 3,000 of 3,000 keys when each of three nodes restarts empty, a minute apart', {
+    tags: 'slow',
+  }, () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1, quorum: { n: 3, r: 2, w: 3 } });
     cluster.form();
     const keys = Array.from({ length: 3000 }, (_, i) => `key${i}`);
@@ -75,7 +77,7 @@ describe('an operator', () => {
 });
 
 describe('a node that restarted empty', () => {
-  it('never causes a read to miss an acknowledged write, during or after repair', () => {
+  it('never causes a read to miss an acknowledged write, during or after repair', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = new SimulatedCluster({ nodes: 4, seed, quorum: { n: 3, r: 2, w: 2 } });
       cluster.form();

@@ -40,7 +40,9 @@ describe('a cluster whose ring is resized', () => {
   });
 
   // Found by npm run sim -- --seed 430122 --minutes 0.5: the remaining copies were deleted.
-  it('loses and hides no key with a surviving copy when a member restarts without its data', () => {
+  it('loses and hides no key with a surviving copy when a member restarts without its data', {
+    tags: 'slow',
+  }, () => {
     for (const seed of [1, 2, 3]) {
       const { cluster, ask, settle } = started({
         seed,
@@ -74,7 +76,9 @@ describe('a cluster whose ring is resized', () => {
 
   // Found by npm run sim -- --seed 84786626675972 --minutes 1: its vnodes waited for a repair that had been
   // abandoned.
-  it('reads from a member that started with the ring that the others were resizing to', () => {
+  it('reads from a member that started with the ring that the others were resizing to', {
+    tags: 'slow',
+  }, () => {
     const { cluster, ask, settle } = started({ ringSize: 16, quorum: { n: 3, r: 3, w: 2 } });
     for (const key of keys) ask('SET', key, `of ${key}`);
     const resize = (size: number) => {

@@ -1,6 +1,7 @@
 /** Properties of a node under arbitrary client input, and of a cluster under arbitrary faults. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { commandSpecs } from '../commands/command-specs.js';
 import type { SimulatedClient } from '../testing/simulation/cluster/simulated-client.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
@@ -36,7 +37,7 @@ const command = fc.tuple(
 );
 
 describe('a node', () => {
-  it('gives every command exactly one reply, whatever its arguments', () => {
+  it('gives every command exactly one reply, whatever its arguments', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 30 }), (commands) => {
         const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
@@ -48,11 +49,11 @@ describe('a node', () => {
         expect(client.replies).toHaveLength(commands.length + 1);
         expect(client.replies.at(-1)).toBe('still here');
       }),
-      { numRuns: 300 },
+      { numRuns: propertyRuns(300) },
     );
   });
 
-  it('survives arbitrary bytes, and either replies or closes the connection', () => {
+  it('survives arbitrary bytes, and either replies or closes the connection', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 10 }), (chunks) => {
         const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
@@ -61,7 +62,7 @@ describe('a node', () => {
         good.send('PING');
         expect(good.replies).toEqual(['PONG']);
       }),
-      { numRuns: 300 },
+      { numRuns: propertyRuns(300) },
     );
   });
 
@@ -75,7 +76,9 @@ describe('a node', () => {
 
 describe('a cluster', () => {
   // Nodes that serve clients do not crash here, because their clients would simply see a closed connection.
-  it('replies to every request once within its deadline, through crashes, freezes and partitions', () => {
+  it('replies to every request once within its deadline, through crashes, freezes and partitions', {
+    tags: 'slow',
+  }, () => {
     for (let seed = 1; seed <= 60; seed++) {
       const cluster = new SimulatedCluster({
         nodes: 4,

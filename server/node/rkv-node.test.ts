@@ -54,7 +54,7 @@ describe('a standalone node', () => {
 });
 
 describe('three nodes', () => {
-  it('return at any node what was written at another', () => {
+  it('return at any node what was written at another', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, quorum: twoOfThree });
       cluster.form();
@@ -68,7 +68,9 @@ describe('three nodes', () => {
     }
   });
 
-  it('answer a pipelined client in the order of its commands, whoever owns the keys', () => {
+  it('answer a pipelined client in the order of its commands, whoever owns the keys', {
+    tags: 'slow',
+  }, () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, quorum: oneCopy });
       cluster.form();
@@ -86,7 +88,7 @@ describe('three nodes', () => {
     }
   });
 
-  it('keep working when one crashes: no request fails and no write is lost', () => {
+  it('keep working when one crashes: no request fails and no write is lost', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, quorum: twoOfThree });
       cluster.form();

@@ -15,7 +15,9 @@ function replies(cluster: SimulatedCluster, client: SimulatedClient, words: (key
 
 const becauseOf = (cluster: SimulatedCluster, node: number) => cluster.machines[node]!.node?.unreadyBecause;
 
-it('a rolling restart causes no stale reads or errors if each member waits until the previous one is ready', () => {
+it('a rolling restart causes no stale reads or errors if each member waits until the previous one is ready', {
+  tags: 'slow',
+}, () => {
   for (const seed of [1, 2]) {
     const cluster = new SimulatedCluster({ nodes: 3, seed, syncMs: () => 1 });
     cluster.runUntil('all are ready', () =>

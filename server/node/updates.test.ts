@@ -46,7 +46,7 @@ describe('an expiring value', () => {
     expect(ask(cluster, 0, 'DEL', 'k')).toBe('0');
   });
 
-  it('keeps its expiry on a node that was down when it was written', () => {
+  it('keeps its expiry on a node that was down when it was written', { tags: 'slow' }, () => {
     const cluster = three(3);
     cluster.crash(2);
     cluster.run(3000);
@@ -60,7 +60,7 @@ describe('an expiring value', () => {
 });
 
 describe('conditional updates', () => {
-  it('are serialized, through any node', () => {
+  it('are serialized, through any node', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = three(seed, seed % 2 === 0 ? 'sloppy' : 'strict');
       const clients = Array.from({ length: 12 }, (_, i) => cluster.client(i % 3));
@@ -95,7 +95,9 @@ describe('conditional updates', () => {
     expect(ask(cluster, 2, 'GET', 'k')).toBe('x');
   });
 
-  it('get a reply whatever happens to their coordinator, and never OK unless applied', () => {
+  it('get a reply whatever happens to their coordinator, and never OK unless applied', {
+    tags: 'slow',
+  }, () => {
     for (let seed = 1; seed <= 15; seed++) {
       const cluster = three(seed);
       const client = cluster.client(0);

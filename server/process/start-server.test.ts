@@ -3,7 +3,9 @@ import { quorumDefault } from '../coordinator/index.js';
 import { freePort } from '../testing/launched-server.js';
 import { startServer } from './start-server.js';
 
-test('a server waiting for its former cluster is not ready until its client port is open', async () => {
+test('a server waiting for its former cluster is not ready until its client port is open', {
+  tags: 'slow',
+}, async () => {
   const own = { name: 'node1@127.0.0.1', host: '127.0.0.1', clientPort: await freePort() };
   const server = await startServer({ ...own, linkPort: 0, metricsPort: 0, log: () => {} });
   onTestFinished(() => server.stop());

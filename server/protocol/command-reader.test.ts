@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { emptyRange } from '../byte-range.js';
 import {
   type CommandLimits,
@@ -103,7 +104,6 @@ describe('the command reader', () => {
         const { commands, error } = parse(cut(bytes, places), limits);
         expect([commands, error]).toEqual([parts.map(({ read }) => read), undefined]);
       }),
-      { seed: 1 },
     );
   });
 
@@ -133,7 +133,6 @@ describe('the command reader', () => {
           expect(parse(cut(bytes, places), limits)).toEqual({ commands: all, error: undefined });
         },
       ),
-      { seed: 1 },
     );
   });
 
@@ -196,7 +195,7 @@ describe('the command reader', () => {
         const bytes = Buffer.from(pieces.join(''), 'latin1');
         expect(parse(cut(bytes, places))).toEqual(parse([bytes]));
       }),
-      { numRuns: 1000 },
+      { numRuns: propertyRuns(1000) },
     );
   });
 

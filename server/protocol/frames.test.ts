@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { rangeOf } from '../byte-range.js';
 import type { RecordView } from '../storage/index.js';
 import { FrameReader, frameBad, frameFound } from './frame-reader.js';
@@ -335,7 +336,7 @@ describe('frames between nodes', () => {
         const read = new LinkMessage();
         for (let at = 0; at !== malformed && at < body.length; ) at = read.read(body, at, body.length);
       }),
-      { numRuns: 2000 },
+      { numRuns: propertyRuns(2000) },
     );
   });
 

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { partitionName } from './identifiers.js';
 import { KeyPlacement } from './key-placement.js';
 
@@ -90,7 +91,7 @@ describe('key placement', () => {
         const span = 2n ** 160n / BigInt(ringSize);
         expect(place(Buffer.from(bytes), ringSize)).toBe(Number(digest / span + 1n) % ringSize);
       }),
-      { numRuns: 500 },
+      { numRuns: propertyRuns(500) },
     );
   });
 

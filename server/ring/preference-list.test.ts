@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { nodeName, positionOf } from './identifiers.js';
 import { KeyPlacement } from './key-placement.js';
 import { PreferenceList, PreferenceLists } from './preference-list.js';
@@ -92,7 +93,7 @@ describe('preference list', () => {
         for (const { member } of primaries) rest.delete(member);
         expect(distinct).toBe(distinctPrimaries + Math.min(downSteps.length, rest.size));
       }),
-      { numRuns: 1000 },
+      { numRuns: propertyRuns(1000) },
     );
   });
 });

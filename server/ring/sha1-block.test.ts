@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { sha1BlockMessageBytesMax, sha1BlockTop } from './sha1-block.js';
 
 describe('SHA-1 of one block', () => {
@@ -10,7 +11,7 @@ describe('SHA-1 of one block', () => {
       fc.property(message, (bytes) => {
         expect(sha1BlockTop(padded(bytes))).toBe(Number.parseInt(hash('sha1', bytes, 'hex').slice(0, 8), 16));
       }),
-      { numRuns: 1000 },
+      { numRuns: propertyRuns(1000) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { stripe, targetN } from './ring.js';
 
 const ringSize = fc.constantFrom(8, 16, 32, 64, 128, 256, 512, 1024);
@@ -27,7 +28,7 @@ describe('striped owners', () => {
         expect(owned.reduce((sum, count) => sum + count)).toBe(size);
         expect(Math.max(...owned) - Math.min(...owned)).toBeLessThanOrEqual(1);
       }),
-      { numRuns: 500 },
+      { numRuns: propertyRuns(500) },
     );
   });
 

@@ -13,7 +13,7 @@ const login = (check: PasswordCheck, user: string, password: string) =>
   new Promise<LoginResult>((resolve) => check.verify(user, Buffer.from(password), resolve));
 
 describe('a password hash', () => {
-  it('differs each time and matches only its password', async () => {
+  it('differs each time and matches only its password', { tags: 'slow' }, async () => {
     const [first, second] = [
       await hashPassword(Buffer.from('secret')),
       await hashPassword(Buffer.from('secret')),
@@ -60,7 +60,9 @@ describe('checking passwords', () => {
     expect(await login(check, 'default', 'wrong')).toEqual({ kind: 'wrong' });
   });
 
-  it('accepts earlier logins during a guessing attack, and limits queued guesses', async () => {
+  it('accepts earlier logins during a guessing attack, and limits queued guesses', {
+    tags: 'slow',
+  }, async () => {
     const limits = { loginsCheckedMax: 1, loginsWaitingMax: 3, loginFailureDelayMs: 1 };
     const check = new PasswordCheck([await userWithPassword('secret')], { limits });
     await login(check, 'default', 'secret');
@@ -74,7 +76,7 @@ describe('checking passwords', () => {
     await Promise.all(guesses);
     expect(order.sort()).toEqual(['busy', 'busy', 'wrong', 'wrong', 'wrong', 'wrong']);
   });
-  it('keeps only users with an unchanged password on reload', async () => {
+  it('keeps only users with an unchanged password on reload', { tags: 'slow' }, async () => {
     const [one, two] = [await userWithPassword('one'), await userWithPassword('two')];
     let next: readonly User[] | Error = [];
     const read = async () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { KeyTable } from './key-table.js';
 
 describe('key table', () => {
-  it('behaves like a map of lists when hashes collide, cluster and split segments', () => {
+  it('behaves like a map of lists when hashes collide, cluster and split segments', { tags: 'slow' }, () => {
     // Hashes with equal low bits cluster in one segment. Hashes with equal high bits cause many splits.
     const hash = fc.oneof(
       fc.nat(20),

@@ -11,7 +11,7 @@ storageConformance('memory storage with tiny segments', () => {
 });
 
 describe('memory storage allocation', () => {
-  it('distinguishes keys with the same hash', () => {
+  it('distinguishes keys with the same hash', { tags: 'slow' }, () => {
     const storage = new MemoryStorage();
     const pairs = collidingPairs(8);
     const keys = pairs.flat();
@@ -25,7 +25,9 @@ describe('memory storage allocation', () => {
     }
   });
 
-  it('visits every record once in a stable order for any batch size, even with equal hashes', () => {
+  it('visits every record once in a stable order for any batch size, even with equal hashes', {
+    tags: 'slow',
+  }, () => {
     const storage = new MemoryStorage();
     const keys = [
       ...Array.from({ length: 6000 }, (_, i) => Buffer.from(`k${i}`)),

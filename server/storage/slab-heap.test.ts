@@ -1,10 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { blockBytesMax, SlabHeap, slabOf, wordOf } from './slab-heap.js';
 import { StorageError } from './storage.js';
 
 describe('slab heap', () => {
-  it('never overlaps two blocks, and releases all slabs but one', () => {
+  it('never overlaps two blocks, and releases all slabs but one', { tags: 'slow' }, () => {
     const bytes = fc.oneof({ weight: 9, arbitrary: fc.nat(700) }, fc.nat(70_000));
     const step = fc.tuple(bytes, fc.boolean(), fc.nat());
     fc.assert(
@@ -28,7 +29,7 @@ describe('slab heap', () => {
         expect(heap.bytesUsed).toBe(0);
         expect(heap.slabs.filter((slab) => slab.words.length > 0).length).toBeLessThanOrEqual(1);
       }),
-      { numRuns: 60 },
+      { numRuns: propertyRuns(60) },
     );
   });
 
@@ -45,7 +46,7 @@ describe('slab heap', () => {
     );
   });
 
-  it('grows one slab at a time, so little is reserved in advance', () => {
+  it('grows one slab at a time, so little is reserved in advance', { tags: 'slow' }, () => {
     const heap = new SlabHeap();
     for (let i = 0; i < 20_000; i++) {
       heap.allocate(144);

@@ -68,7 +68,7 @@ describe('a transfer while both sides have requests', () => {
     }
   });
 
-  it('sends partitions no faster while it is also receiving some', () => {
+  it('sends partitions no faster while it is also receiving some', { tags: 'slow' }, () => {
     const arrivedIn = (isReceiving: boolean) => {
       const net = new HandoffNet({
         names: ['a@host', 'b@host', 'c@host'],

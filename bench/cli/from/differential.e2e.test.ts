@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../../results/schema.js';
-import { runRkv, withFolder } from '../../testing/run-rkv.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { withFolder } from '../../testing/run-rkv.js';
 import { missingProgram, postgresMissing, startPostgres, type TestStore } from '../../testing/stores.js';
 
 const runTool = promisify(execFile);
@@ -19,7 +20,7 @@ async function runBoth<T>(tool: string, args: readonly string[], collect: () => 
   const { stdout: report } = await runTool(tool, args, { timeout: 60_000 });
   const original = collect();
   const { code, stdout, stderr } = await withFolder((folder) =>
-    runRkv(['bench', 'from', tool, ...args, '--', '--no-charts', '--json'], folder),
+    callRkv(['bench', 'from', tool, ...args, '--', '--no-charts', '--json'], folder),
   );
   expect(code, stderr).toBe(0);
   return { original, imported: collect(), report, stdout, stderr };

@@ -7,8 +7,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../../results/schema.js';
+import { callRkv } from '../../testing/call-rkv.js';
 import { redisCli, startRedisCluster } from '../../testing/redis-cluster.js';
-import { runRkv, startRkv, withFolder } from '../../testing/run-rkv.js';
+import { startRkv, withFolder } from '../../testing/run-rkv.js';
 import {
   postgresMissing,
   redisMissing,
@@ -33,7 +34,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     await withFolder(async (folder) => {
       const words = ['-p', String(redis.port), '-n', '600', '-c', '3', '-r', '50', '-d', '7', '--csv'];
       const tests = ['-t', 'set,lpop,sadd,spop,zadd,zpopmin,lrange_100,mset,mget,xadd'];
-      const { code, stdout, stderr } = await runRkv(
+      const { code, stdout, stderr } = await callRkv(
         ['bench', 'from', 'redis-benchmark', ...words, ...tests],
         folder,
       );
@@ -79,7 +80,10 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
         'zpopmin,mset',
       ];
       const flags = ['--', '--key-prefix', '{b}:', '--clean-up'];
-      const { code, stderr } = await runRkv(['bench', 'from', 'redis-benchmark', ...words, ...flags], folder);
+      const { code, stderr } = await callRkv(
+        ['bench', 'from', 'redis-benchmark', ...words, ...flags],
+        folder,
+      );
       expect(code, stderr).toBe(0);
       expect(stderr).not.toContain('has others');
       expect(cli('-n', '5', 'keys', '*')).toBe('');
@@ -89,7 +93,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
   test('--preload loads only the data that each test needs', async () => {
     await withFolder(async (folder) => {
       const words = ['-p', String(redis.port), '--dbnum', '7', '-n', '50', '-c', '2', '-r', '20'];
-      const { code, stdout, stderr } = await runRkv(
+      const { code, stdout, stderr } = await callRkv(
         ['bench', 'from', 'redis-benchmark', ...words, '-t', 'ping,get,lpop', '--', '--preload'],
         folder,
       );
@@ -104,7 +108,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     onTestFinished(() => cluster.stop());
     await withFolder(async (folder) => {
       const words = ['-p', String(cluster.masters[0]!.port), '-n', '200', '-r', '50', '-t', 'mset,mget'];
-      const { code, stdout, stderr } = await runRkv(['bench', 'from', 'redis-benchmark', ...words], folder);
+      const { code, stdout, stderr } = await callRkv(['bench', 'from', 'redis-benchmark', ...words], folder);
       expect(code, stderr).toBe(0);
       expect(stdout).not.toContain('failed');
     });
@@ -115,7 +119,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     await withFolder(async (folder) => {
       const words = ['-p', String(redis.port), '--dbnum', '6', '-n', '500', '-c', '3', '-r', '4', '--'];
       const sequence = 'multi ; 2 incr twice:__rand_1st__ ; incr once:__rand_1st__ ; exec'.split(' ');
-      const { code, stderr } = await runRkv(
+      const { code, stderr } = await callRkv(
         ['bench', 'from', 'valkey-benchmark', ...words, ...sequence, '--', '--no-charts'],
         folder,
       );
@@ -130,7 +134,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
   test('--dry-run prints only the configuration to stdout, and that runs the same load', async () => {
     await withFolder(async (folder) => {
       const words = ['-s', '127.0.0.1', '-p', String(redis.port), '-c', '1', '-t', '1', '-n', '200'];
-      const made = await runRkv(
+      const made = await callRkv(
         ['bench', 'from', '--dry-run', 'memtier_benchmark', ...words, '--ratio=1:3', '--hide-histogram'],
         folder,
       );
@@ -138,7 +142,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
       const file = join(folder, 'memtier.yaml');
       await writeFile(file, made.stdout);
       const flags = ['--no-charts', '--quiet', '--json'];
-      const { stdout } = await runRkv(['bench', 'run', '--config', file, ...flags], folder);
+      const { stdout } = await callRkv(['bench', 'run', '--config', file, ...flags], folder);
       const { operations, total } = JSON.parse(stdout) as Results;
       expect([total.ok, operations.set!.ok, operations.get!.ok]).toEqual([200, 50, 150]);
     });
@@ -176,13 +180,13 @@ describe.skipIf(postgresMissing !== undefined)(`on PostgreSQL${postgresMissing ?
 
   test('pgbench’s built-in script detects the scale of its tables, and keeps their sums equal', async () => {
     const to = ['-h', '127.0.0.1', '-p', String(postgres.port), '-U', 'postgres'];
-    const early = await runRkv(['bench', 'from', 'pgbench', ...to, 'postgres']);
+    const early = await callRkv(['bench', 'from', 'pgbench', ...to, 'postgres']);
     expect([early.code, early.stderr]).toEqual([3, expect.stringContaining('create them with pgbench -i')]);
     const made = spawnSync('pgbench', ['-i', '-q', '-s', '2', ...to, 'postgres'], { encoding: 'utf8' });
     expect(made.status, made.stderr).toBe(0);
     await withFolder(async (folder) => {
       const flags = ['--', '--no-charts', '--quiet', '--json'];
-      const { code, stdout, stderr } = await runRkv(
+      const { code, stdout, stderr } = await callRkv(
         ['bench', 'from', 'pgbench', ...to, '-c', '2', '-t', '50', 'postgres', ...flags],
         folder,
       );
@@ -207,7 +211,7 @@ test('wrk’s request reaches an HTTP server with its headers', async () => {
     await withFolder(async (folder) => {
       const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/list?page=2`;
       const words = ['-t1', '-c2', '-d1s', '-H', 'X-Shop: 7', url, '--', '--no-charts', '--quiet', '--json'];
-      const { code, stdout, stderr } = await runRkv(['bench', 'from', 'wrk', ...words], folder);
+      const { code, stdout, stderr } = await callRkv(['bench', 'from', 'wrk', ...words], folder);
       expect(code, stderr).toBe(0);
       expect((JSON.parse(stdout) as Results).total.failed).toBe(0);
     });
@@ -222,7 +226,7 @@ test('an rkv cluster runs the tests whose commands it supports, with no read mis
   await withFolder(async (folder) => {
     const load = ['--workload', 'redis-benchmark:get,incr,lpush,mset:20', '--max-operations', '300'];
     const flags = ['--nodes', '1', '--n', '1', '--workers', '2'];
-    const { code, stdout, stderr } = await runRkv(['bench', 'run', ...load, ...flags], folder);
+    const { code, stdout, stderr } = await callRkv(['bench', 'run', ...load, ...flags], folder);
     expect(code, stderr).toBe(0);
     expect(stderr).toContain('Skipping tests whose commands rkv does not support: lpush');
     expect(stdout).toMatch(/^GET .*\nINCR .*\nMSET/m);
@@ -231,11 +235,11 @@ test('an rkv cluster runs the tests whose commands it supports, with no read mis
 
 test('an unknown tool and a flag that would change the load are rejected before anything runs', async () => {
   await withFolder(async (folder) => {
-    const ab = await runRkv(['bench', 'from', 'ab', '-n', '5', 'http://127.0.0.1/'], folder);
+    const ab = await callRkv(['bench', 'from', 'ab', '-n', '5', 'http://127.0.0.1/'], folder);
     expect([ab.code, ab.stderr]).toEqual([3, expect.stringContaining('unknown tool "ab"')]);
-    const loop = await runRkv(['bench', 'from', 'redis-benchmark', '-l'], folder);
+    const loop = await callRkv(['bench', 'from', 'redis-benchmark', '-l'], folder);
     expect([loop.code, loop.stderr]).toEqual([3, expect.stringContaining('-l: rkv runs each test once')]);
-    const help = await runRkv(['bench', 'from', '--help'], folder);
+    const help = await callRkv(['bench', 'from', '--help'], folder);
     expect(help.stdout).toContain('redis-benchmark, memtier_benchmark');
   });
 });

@@ -1,5 +1,5 @@
-// To fuzz for longer, run `FUZZ_RUNS=1000000 npx vitest run bench/cli/from/libpq.test.ts`.
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { createRandom } from '../../statistics/random/index.js';
 import { connectionParameters } from './libpq.js';
 
@@ -28,9 +28,9 @@ test.each(["password='s3cret", 'password=s3cret x', 'postgres://a:s3cret@@db/', 
   },
 );
 
-const rounds = Number(process.env.FUZZ_RUNS ?? 2000);
+const rounds = propertyRuns(2000);
 
-test('round-trips both forms, and never throws', () => {
+test('round-trips both forms, and never throws', { tags: 'slow' }, () => {
   const random = createRandom('exsss', [1, 2, 3]);
   const letters = [..."ab1 '\\=@:/?&%[]é\n"];
   const drawn = (): string =>

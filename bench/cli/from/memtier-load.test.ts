@@ -3,13 +3,14 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { builtInDriver } from '../../../drivers/index.js';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { resolveBenchPlan } from '../../config/bench-plan.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { Workload } from '../../load/workload.js';
 import { splitQuoted } from './command-text.js';
 import { memtierBenchmarkTool } from './memtier-benchmark.js';
 
-const seeded = { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 100) };
+const seeded = { numRuns: propertyRuns(100) };
 
 /** Runs the workers one after the other, which is the extreme case of some being faster than others. */
 async function requestsOf(line: string, commands: string[] = [], overrides: BenchConfigInput = {}) {
@@ -94,7 +95,7 @@ test('only the first command decides whether clients divide the keys', async () 
   expect(await keysOf('S', 'P')).toEqual(['A 0', 'B 0', 'A 0', 'B 0']);
 });
 
-test('a pipeline sends the same requests as a client without one', async () => {
+test('a pipeline sends the same requests as a client without one', { tags: 'slow' }, async () => {
   const small = fc.integer({ min: 1, max: 5 });
   const options = fc.record({
     depth: small,
@@ -113,7 +114,7 @@ test('a pipeline sends the same requests as a client without one', async () => {
     expect(pipelined).toHaveLength(clients * count);
     expect(pipelined.sort()).toEqual((await requestsOf(line, commands)).sort());
   });
-  await fc.assert(property, { ...seeded, numRuns: 30 });
+  await fc.assert(property, { ...seeded, numRuns: propertyRuns(30) });
 });
 
 test('each __key__ and each random __data__ is generated separately, after the key prefix', async () => {

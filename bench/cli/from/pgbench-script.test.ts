@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { commandOfScript } from './pgbench-script.js';
 
 describe('a pgbench script', () => {
@@ -55,5 +56,5 @@ test('every use of a variable gets the range that was assigned last', () => {
     );
     expect(used).toEqual(script.flatMap(({ to, uses }) => Array(uses).fill(to)));
   });
-  fc.assert(property, { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 200) });
+  fc.assert(property, { numRuns: propertyRuns(200) });
 });

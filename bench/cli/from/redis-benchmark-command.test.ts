@@ -1,10 +1,10 @@
-// To fuzz for longer, run `FUZZ_RUNS=1000000 npx vitest run bench/cli/from/redis-benchmark-command.test.ts`.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { parseCommand } from '../../workload/custom-commands/command-template.js';
 import { commandsOf } from './redis-benchmark-command.js';
 
-const numRuns = Number(process.env.FUZZ_RUNS ?? 300);
+const numRuns = propertyRuns(300);
 const options = { keys: 10, isCluster: false };
 const word = fc
   .array(
@@ -49,6 +49,6 @@ test('literal text is escaped, and only numbered placeholders share a number', (
       const own = places.filter((place) => place === '__rand_int__').length;
       expect(fields).toHaveLength(own + new Set(places.filter((place) => place !== '__rand_int__')).size);
     }),
-    { seed: 1, numRuns },
+    { numRuns },
   );
 });

@@ -4,7 +4,8 @@ import { readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../../results/schema.js';
-import { runRkv, until, withFolder } from '../../testing/run-rkv.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { until, withFolder } from '../../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../../testing/stores.js';
 
 /** A driver that logs each operation with the time it was called. */
@@ -52,7 +53,7 @@ test('a MONITOR capture is replayed with its operations, keys, sizes and timing'
     await writeFile(join(folder, 'recorder.mjs'), recorder);
     await writeFile(join(folder, 'capture.txt'), capture);
     const args = ['bench', 'replay', '--trace', 'capture.txt', ...flags, '--workers', '3'];
-    const { code, stdout, stderr } = await runRkv(args, folder);
+    const { code, stdout, stderr } = await callRkv(args, folder);
     expect(code, stderr).toBe(0);
     expect(stderr).toContain('Skipped commands that are not a get, put or delete: 1 config');
     const asked = await askedOf(folder);
@@ -83,7 +84,7 @@ test('a CSV trace is divided among threads, and nothing of it is lost', async ()
     await writeFile(join(folder, 'trace.csv'), `offset_ms,operation,key,value_bytes\n${lines.join('\n')}\n`);
     await writeFile(join(folder, 'recorder.mjs'), recorder);
     const args = ['bench', 'replay', '--trace', 'trace.csv', '--speed', '4', '--threads', '2', ...flags];
-    const { code, stdout, stderr } = await runRkv([...args, '--workers', '5'], folder);
+    const { code, stdout, stderr } = await callRkv([...args, '--workers', '5'], folder);
     expect(code, stderr).toBe(0);
     const words = (await askedOf(folder)).map((one) => one.words);
     const expected = lines
@@ -114,7 +115,7 @@ test.skipIf(redisMissing)('a replayed trace is verified like any other load', as
       await writeFile(join(folder, 'redis.json'), JSON.stringify(config));
       const args = ['bench', 'replay', '--trace', 'trace.csv', '--config', 'redis.json', '--threads', '2'];
       const where = ['--endpoint', `127.0.0.1:${redis.port}`, '--results', 'out', '--no-charts', '--json'];
-      const { code, stdout, stderr } = await runRkv([...args, ...where], folder);
+      const { code, stdout, stderr } = await callRkv([...args, ...where], folder);
       expect(code, stderr).toBe(0);
       expect(stderr).toMatch(/^\d+ values are padded to 32 bytes/m);
       expect(stderr).toContain('Operations and their times come from the trace, not from redis.json.');
@@ -146,7 +147,7 @@ export default {
     const lines = ['0,put,key6,50', '1,put,key7,50', '100,get,key6,0', '101,get,key7,0'];
     await writeFile(join(folder, 'trace.csv'), ['offset_ms,operation,key,value_bytes', ...lines].join('\n'));
     const args = ['bench', 'replay', '--trace', 'trace.csv', '--driver', './forgetful.mjs'];
-    const { code } = await runRkv([...args, '--verify', 'linearizable', '--no-charts'], folder);
+    const { code } = await callRkv([...args, '--verify', 'linearizable', '--no-charts'], folder);
     expect(code).toBe(4);
     const violations = await readFile(join(folder, 'results', 'current', 'violations.csv'), 'utf8');
     expect(violations).toMatch(/,not-linearizable,key7,/);
@@ -160,7 +161,7 @@ test('reports invalid input with its line number', async () => {
     await writeFile(join(folder, 'long.csv'), Buffer.alloc(40_000_010, 'x\n'));
     await writeFile(join(folder, 'huge.csv'), '');
     await truncate(join(folder, 'huge.csv'), 2 ** 30);
-    const replay = (...args: string[]) => runRkv(['bench', 'replay', ...args, '--driver', 'null'], folder);
+    const replay = (...args: string[]) => callRkv(['bench', 'replay', ...args, '--driver', 'null'], folder);
     const cases: [string[], string][] = [
       [['--trace', 'bad.csv'], 'line 3: "x" is not an offset'],
       [['--trace', 'huge.csv'], 'larger than 512 MiB'],
@@ -208,7 +209,7 @@ test.skipIf(redisMissing)('replaying a real capture on Redis rebuilds the same d
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'capture.txt'), captured, 'latin1');
     const args = ['bench', 'replay', '--trace', 'capture.txt', '--key-prefix', 'p:', '--threads', '1'];
-    const { code, stdout, stderr } = await runRkv([...args, ...store], folder);
+    const { code, stdout, stderr } = await callRkv([...args, ...store], folder);
     expect(code, stderr).toBe(0);
     expect(stderr).toMatch(/^Skipped administrative.* 1 flushall/m);
     expect((JSON.parse(stdout) as Results).total).toMatchObject({ ok: 9, failed: 0 });
@@ -222,7 +223,7 @@ test.skipIf(redisMissing)('--preload writes the keys that a trace reads, and its
   const { cli, store } = await redisForTest();
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'cache'), '0,a,1,20,1,get,0\n0,b,1,30,1,set,5000\n0,c,1,40,1,set,0\n');
-    const { code, stdout, stderr } = await runRkv(
+    const { code, stdout, stderr } = await callRkv(
       ['bench', 'replay', '--trace', 'cache', '--preload', ...store],
       folder,
     );

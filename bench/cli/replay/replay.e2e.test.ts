@@ -5,7 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Results } from '../../../results/schema.js';
-import { runRkv, withFolder } from '../../testing/run-rkv.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { withFolder } from '../../testing/run-rkv.js';
 
 const recorder = `import { appendFileSync } from 'node:fs';
 export default {
@@ -25,10 +26,10 @@ test('an open-loop run is replayed on another driver with the same operations, k
     const load = ['--rate', '200', '--duration', '500ms', '--workers', '3', '--random-seed', '5,6,7'];
     const mix = ['--operations', 'get=2,put=1', '--order', 'even', '--key-generator', 'zipfian_int:1000'];
     const args = ['bench', 'run', '--driver', './recorder.mjs', ...flags, ...load, ...mix];
-    const first = JSON.parse((await runRkv(args, folder)).stdout) as Results;
+    const first = JSON.parse((await callRkv(args, folder)).stdout) as Results;
     await rename(join(folder, 'record.txt'), join(folder, 'first.txt'));
     const run = join('out', first.run.id);
-    const again = await runRkv(['bench', 'replay', run, '--driver', './recorder.mjs', ...flags], folder);
+    const again = await callRkv(['bench', 'replay', run, '--driver', './recorder.mjs', ...flags], folder);
     expect(again.stderr).toBe('');
     const results = JSON.parse(again.stdout) as Results;
     expect(results.config.workloadHash).toBe(first.config.workloadHash);
@@ -40,11 +41,11 @@ test('an open-loop run is replayed on another driver with the same operations, k
     );
     expect(before!.length).toBeGreaterThan(50);
     expect(after).toEqual(before);
-    const other = await runRkv(['bench', 'replay', run, '--driver', 'null', ...flags], folder);
+    const other = await callRkv(['bench', 'replay', run, '--driver', 'null', ...flags], folder);
     const { total, config } = JSON.parse(other.stdout) as Results;
     expect(config.driver).toBe('null');
     expect(total.ok).toBe(first.total.ok);
-    const fewer = await runRkv(
+    const fewer = await callRkv(
       ['bench', 'replay', run, '--driver', 'null', '--max-operations', '20', ...flags],
       folder,
     );
@@ -53,8 +54,8 @@ test('an open-loop run is replayed on another driver with the same operations, k
       ['--operations', 'get=1'],
       ['--arrival', 'poisson'],
     ])
-      expect((await runRkv(['bench', 'replay', run, ...flag], folder)).code).toBe(3);
-    const nowhere = await runRkv(['bench', 'replay', 'nowhere'], folder);
+      expect((await callRkv(['bench', 'replay', run, ...flag], folder)).code).toBe(3);
+    const nowhere = await callRkv(['bench', 'replay', 'nowhere'], folder);
     expect(nowhere.code).toBe(3);
     expect(nowhere.stderr).not.toMatch(/^\s+at /m);
   });
@@ -108,11 +109,11 @@ test('a recorded closed loop is replayed with its original timing', async () => 
       '--value-generator',
       'range_bin:1:99',
     ];
-    const { stdout } = await runRkv(['bench', 'run', '--record', ...flags, ...load], folder);
+    const { stdout } = await callRkv(['bench', 'run', '--record', ...flags, ...load], folder);
     const first = JSON.parse(stdout) as Results;
     await rename(join(folder, 'record.txt'), join(folder, 'first.txt'));
     const run = join('out', first.run.id);
-    const again = await runRkv(['bench', 'replay', run, ...flags], folder);
+    const again = await callRkv(['bench', 'replay', run, ...flags], folder);
     const second = JSON.parse(again.stdout) as Results;
     const [before, after] = await Promise.all(
       ['first.txt', 'record.txt'].map((name) => askedIn(join(folder, name))),
@@ -126,13 +127,13 @@ test('a recorded closed loop is replayed with its original timing', async () => 
     // checked.
     const half = Math.floor(before!.length / 2);
     expect(after!.at(half)!.atMs).toBeGreaterThan(before!.at(half)!.atMs / 2);
-    const printed = await runRkv(['bench', 'trace', run], folder);
+    const printed = await callRkv(['bench', 'trace', run], folder);
     const [heading, ...rows] = printed.stdout.trimEnd().split('\n');
     expect(heading).toBe('offset_ms,operation,key,value_bytes');
     expect(rows.map((row) => row.split(',').slice(1).join(' ')).sort()).toEqual(
       before!.map(({ words }) => words).sort(),
     );
-    const drawn = await runRkv(['bench', 'replay', run, '--no-recorded', ...flags], folder);
+    const drawn = await callRkv(['bench', 'replay', run, '--no-recorded', ...flags], folder);
     expect(JSON.parse(drawn.stdout).config.mode).toBe('max');
   });
 });
@@ -148,11 +149,11 @@ test('replaying a recorded run repeats its preload', async () => {
     };
     await writeFile(join(folder, 'a.json'), JSON.stringify(config));
     const flags = ['--quiet', '--json', '--no-charts', '--results', 'out'];
-    const { stdout } = await runRkv(['bench', 'run', '--config', 'a.json', '--record', ...flags], folder);
+    const { stdout } = await callRkv(['bench', 'run', '--config', 'a.json', '--record', ...flags], folder);
     const first = JSON.parse(stdout) as Results;
     await rename(join(folder, 'record.txt'), join(folder, 'first.txt'));
     const run = join('out', first.run.id);
-    const again = await runRkv(['bench', 'replay', run, '--driver', './halting.mjs', ...flags], folder);
+    const again = await callRkv(['bench', 'replay', run, '--driver', './halting.mjs', ...flags], folder);
     expect(again.code, again.stderr).toBe(0);
     const [before, after] = await Promise.all(
       ['first.txt', 'record.txt'].map((name) => askedIn(join(folder, name))),
@@ -182,10 +183,10 @@ test('a replay uses the run’s driver options, unless the driver is changed', a
       await writeFile(join(folder, 'a.json'), JSON.stringify({ ...config, maxOperations: 10 }));
       const endpoint = ['--endpoint', `127.0.0.1:${(server.address() as AddressInfo).port}`];
       const flags = ['--quiet', '--json', '--no-charts', '--results', 'out', ...endpoint];
-      const { stdout } = await runRkv(['bench', 'run', '--config', 'a.json', ...flags], folder);
+      const { stdout } = await callRkv(['bench', 'run', '--config', 'a.json', ...flags], folder);
       const before = asked.splice(0);
       const run = join('out', (JSON.parse(stdout) as Results).run.id);
-      const again = await runRkv(['bench', 'replay', run, ...flags], folder);
+      const again = await callRkv(['bench', 'replay', run, ...flags], folder);
       expect(again.code, again.stderr).toBe(0);
       expect(before).toHaveLength(10);
       expect(before.every((path) => /^\/kv\/\d+$/.test(path))).toBe(true);

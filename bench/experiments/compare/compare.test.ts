@@ -45,7 +45,7 @@ describe('effects', () => {
     expect(reversed.conclusion).toMatchObject({ outcome: 'passed', exitCode: 0 });
   });
 
-  test('identical sides with bursts of errors fail no more often than stated', () => {
+  test('identical sides with bursts of errors fail no more often than stated', { tags: 'slow' }, () => {
     const random = seeded(2);
     const flaky = () =>
       noisyRuns(random, 10, {}, 0.05).map(({ total }) =>
@@ -126,7 +126,7 @@ describe('the tolerance', () => {
     expect(compare(a, b, { tolerance }).conclusion.outcome).toBe(outcome);
   });
 
-  test('a regression just above it passes no more often than stated', () => {
+  test('a regression just above it passes no more often than stated', { tags: 'slow' }, () => {
     const random = seeded(6);
     const passes = Array.from({ length: 400 }, () =>
       compare(noisyRuns(random, 7), noisyRuns(random, 7, { p99: 5.2501 }), { tolerance: 0.05 }),
@@ -145,6 +145,7 @@ describe('errors', () => {
 
   test.each([1, 3, 10])(
     'a dead side and a jump in errors fail with %i runs, whatever the metrics',
+    { tags: 'slow' },
     (count) => {
       const options = {
         design: count === 1 ? 'single' : 'groups',
@@ -218,7 +219,7 @@ describe('missing evidence', () => {
       });
   });
 
-  test('a dead baseline, an unreadable run and Ctrl-C never exit with 0', () => {
+  test('a dead baseline, an unreadable run and Ctrl-C never exit with 0', { tags: 'slow' }, () => {
     const dead = times(10, syntheticRun({ ok: 0, failed: 9 }));
     expect(compare(dead, healthy, { strict: false }).conclusion.exitCode).toBe(5);
     const sides = [

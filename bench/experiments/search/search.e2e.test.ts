@@ -2,7 +2,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runRkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { startRkv, until, withFolder } from '../../testing/run-rkv.js';
 
 /** Each operation takes 10 ms, so four workers complete fewer than 400 per second on any machine. */
 const driver = `export default {
@@ -30,7 +31,7 @@ test('finds a rate below the driver’s capacity, and resumes after Ctrl-C', asy
     expect(interrupted.code).toBe(130);
     const [, search = ''] = /repeat the command with --resume (\S+)/.exec(interrupted.stderr) ?? [];
 
-    const { code, stdout, stderr } = await runRkv([...flags, '--resume', search]);
+    const { code, stdout, stderr } = await callRkv([...flags, '--resume', search]);
     expect(stderr).not.toMatch(/^ +1 +20 ops/m);
     const report = JSON.parse(await readFile(join(search, 'search.json'), 'utf8'));
     expect(report.trials[0].rate).toBe(20);
@@ -40,7 +41,7 @@ test('finds a rate below the driver’s capacity, and resumes after Ctrl-C', asy
     expect([code, report.conclusion.outcome]).toEqual([0, 'passed']);
     expect(stdout.split('\n')[0]).toBe(report.conclusion.headline);
 
-    const other = await runRkv([...flags, '--slo', 'p99 < 1s', '--resume', search]);
+    const other = await callRkv([...flags, '--slo', 'p99 < 1s', '--resume', search]);
     expect(other.code).toBe(3);
     expect(other.stderr).toContain('belongs to another workload or service level');
   });
@@ -48,11 +49,11 @@ test('finds a rate below the driver’s capacity, and resumes after Ctrl-C', asy
 
 test('reports all input errors at once', async () => {
   const flags = ['--from', '0', '--repeats', '2', '--precision', 'x', '--rate', '5'];
-  const { code, stderr } = await runRkv(['bench', 'search', ...flags]);
+  const { code, stderr } = await callRkv(['bench', 'search', ...flags]);
   expect(code).toBe(3);
   for (const part of ['"0" is not a rate', '"2" is not an odd number', '"x" is not a share', '--rate'])
     expect(stderr).toContain(part);
-  const slo = await runRkv(['bench', 'search', '--driver', 'null', '--slo', 'speed > 3']);
+  const slo = await callRkv(['bench', 'search', '--driver', 'null', '--slo', 'speed > 3']);
   expect(slo.code).toBe(3);
   expect(slo.stderr).toContain('unknown metric "speed"');
 });

@@ -128,7 +128,7 @@ describe('a search', () => {
     });
   });
 
-  test('usually brackets the capacity of a store with noisy results', () => {
+  test('usually brackets the capacity of a store with noisy results', { tags: 'slow' }, () => {
     const random = new Xoshiro128([5, 6, 7]);
     let missed = 0;
     for (let round = 0; round < 100; round++) {
@@ -142,7 +142,7 @@ describe('a search', () => {
     expect(missed).toBeLessThanOrEqual(11);
   });
 
-  test('usually finds the capacity of a queue to within 10% in three minutes', () => {
+  test('usually finds the capacity of a queue to within 10% in three minutes', { tags: 'slow' }, () => {
     let [close, right] = [0, 0];
     for (let seed = 1; seed <= 20; seed++) {
       const random = new Xoshiro128([seed, 2, 3]);

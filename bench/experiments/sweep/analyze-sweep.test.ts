@@ -30,7 +30,7 @@ describe('equal stores', () => {
     'three stores at eight points': { stores: ['a', 'b', 'c'], vary: { workers, size: [1, 2] } },
   };
   for (const [design, shape] of Object.entries(designs))
-    test.each(Object.keys(noises))(`${design} rarely differ under %s`, (name) => {
+    test.each(Object.keys(noises))(`${design} rarely differ under %s`, { tags: 'slow' }, (name) => {
       const random = new Xoshiro128([1, 2, 3]);
       const isClaimed = (): boolean => {
         const run = (turn: Parameters<Noise>[1]): Partial<SweepRun> => {

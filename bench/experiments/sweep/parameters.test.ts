@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { splitValues } from './parameters.js';
 import { planSweep, type SweepRequest } from './plan-sweep.js';
 
@@ -16,7 +17,7 @@ describe('splitting values', () => {
     ['["a",1],{"b":"];,"}', ['["a",1]', '{"b":"];,"}']],
   ])('%s', (list, values) => expect(splitValues(list)).toEqual(values));
 
-  const options = { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 100) };
+  const options = { numRuns: propertyRuns(100) };
   test('any JSON values come back whole', () => {
     const texts = fc.array(fc.json({ maxDepth: 2 }), { minLength: 1 });
     const property = fc.property(texts, fc.constantFrom(',', ';'), (values, separator) => {

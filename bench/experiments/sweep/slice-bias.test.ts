@@ -41,7 +41,9 @@ const shareOf = (holds: (seed: number) => boolean) => seeds.filter(holds).length
 const hasLoser = (sweep: Parameters<typeof analyzeSweep>[0]) =>
   analyzeSweep(sweep).rankings.some(({ gaps }) => gaps.some(({ finding }) => finding === 'behind'));
 
-test('slices find a lead of 4% on a machine that varies by 20%, and rarely one between equal stores', () => {
+test('slices find a lead of 4% on a machine that varies by 20%, and rarely one between equal stores', {
+  tags: 'slow',
+}, () => {
   const points = [1, 2, 3, 4];
   expect(
     shareOf((seed) => hasLoser(slicedSweep({ a: {}, b: { speed: 1.04 } }, seed, points))),

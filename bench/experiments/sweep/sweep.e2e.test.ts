@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sweepSchema } from '../../../results/sweep.js';
 import { findProgram } from '../../stores/find-store.js';
-import { runRkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { startRkv, until, withFolder } from '../../testing/run-rkv.js';
 import { missingUnless } from '../../testing/stores.js';
 import { readRuns } from '../stored-runs.js';
 
@@ -15,7 +16,7 @@ test.runIf(hasRedis)(
   'a sweep starts each store, continues after a failed one, and writes its report',
   () =>
     withFolder(async (folder) => {
-      const { code, stdout, stderr } = await runRkv(
+      const { code, stdout, stderr } = await callRkv(
         [
           'bench',
           'sweep',
@@ -88,9 +89,9 @@ test(
       const resume = ['--resume', sweepIn(folder)];
       await stopAfterRun('SIGKILL', resume);
       const before = runs();
-      const other = await runRkv([...flags, '--duration', '1s', ...resume], folder);
+      const other = await callRkv([...flags, '--duration', '1s', ...resume], folder);
       expect(other).toMatchObject({ code: 3, stderr: expect.stringContaining('--duration 500ms') });
-      expect((await runRkv([...args, ...resume], folder)).code).toBe(0);
+      expect((await callRkv([...args, ...resume], folder)).code).toBe(0);
       expect(runs().slice(0, before.length)).toEqual(before);
       expect(runs().map(({ point, repeat }) => `${repeat}:${point}`)).toEqual(['1:0', '1:1', '2:1', '2:0']);
       expect(await readRuns(join(folder, 'results'), { nested: true })).toEqual({
@@ -113,7 +114,7 @@ test.runIf(hasRedis)('several stores are measured in slices, or in whole runs on
       'mem=1gb,nonsense',
     ];
     const load = ['--repeats', '1', '--duration', '400ms', '--operations', 'put=1', '--method', 'slices'];
-    const { stdout } = await runRkv(['bench', 'sweep', ...stores, ...load, '--no-charts', '--json'], folder);
+    const { stdout } = await callRkv(['bench', 'sweep', ...stores, ...load, '--no-charts', '--json'], folder);
     const { runs, wholeRuns = [] } = sweepSchema.parse(JSON.parse(stdout));
     expect(wholeRuns).toContainEqual({ point: 1, reason: 'a run failed' });
     expect(runs.map(({ verdict }) => verdict === 'FAILED')).toEqual([false, false, false, true]);
@@ -133,7 +134,7 @@ test.runIf(hasRedis)('a trace is replayed at each speed', () =>
     );
     writeFileSync(join(folder, 'monitor.txt'), `${lines.join('\n')}\n`);
     const words = ['--store', 'redis', '--trace', 'monitor.txt', '--vary', 'speed=1,2', '--repeats', '1'];
-    const { stdout } = await runRkv(['bench', 'sweep', ...words, '--no-charts', '--json'], folder);
+    const { stdout } = await callRkv(['bench', 'sweep', ...words, '--no-charts', '--json'], folder);
     const replays = sweepSchema.parse(JSON.parse(stdout)).runs.map((run) => {
       const { total, config } = JSON.parse(read(folder, join(run.folder!, 'results.json')));
       return [total.ok, config.trace.speed];

@@ -67,7 +67,7 @@ describe('as a gate', () => {
     ['errors in the two newest runs', series([20, {}], [2, { failed: 5000 }]), 4],
     ['errors in most runs, but not at first', series([6, {}], [20, { failed: 5000 }]), 4],
     ['a steady error rate', series([20, { failed: 100 }]), 0],
-  ])('%s', (_, all, exitCode) => {
+  ])('%s', { tags: 'slow' }, (_, all, exitCode) => {
     const history = historyOf(all, p99, strict);
     expect(history.conclusion.exitCode).toBe(exitCode);
     expect(historyText(history, 5).split('\n')[0]).toContain(history.conclusion.headline);
@@ -92,7 +92,7 @@ describe('as a gate', () => {
     expect(conclusion.exitCode).toBe(5);
   });
 
-  test('passes nine of ten steady histories', () => {
+  test('passes nine of ten steady histories', { tags: 'slow' }, () => {
     const random = new Xoshiro128([4, 5, 6]);
     const outcomes = Array.from({ length: 200 }, () =>
       historyOf(noisyRuns(random, 20, {}, 0.04), p99, strict),

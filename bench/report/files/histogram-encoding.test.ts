@@ -26,7 +26,6 @@ test('encodes counts byte for byte like hdr-histogram-js, which can decode them'
       expect(decoded.totalCount).toBe(values.length * 2 ** doublings);
       expect(decoded.getValueAtPercentile(100)).toBe(folded.getValueAtPercentile(100));
     }),
-    { seed: 1 },
   );
 });
 

@@ -26,6 +26,7 @@ describe.skipIf(!hasBrowser)('the live page', () => {
   test('shows the run, takes faults, survives a reload, stops and runs again', async () => {
     await withFolder(async (folder) => {
       const words = [
+        '--no-busy-poll',
         '--rate',
         '200',
         '--workers',
@@ -69,7 +70,17 @@ describe.skipIf(!hasBrowser)('the live page', () => {
     async () => {
       await withFolder(async (folder) => {
         // The first window arrives late, so that the page is drawn before it knows the offered rate.
-        const load = ['--rate', '50', '--workers', '4', '--duration', '10m', '--report-interval', '4s'];
+        const load = [
+          '--no-busy-poll',
+          '--rate',
+          '50',
+          '--workers',
+          '4',
+          '--duration',
+          '10m',
+          '--report-interval',
+          '4s',
+        ];
         const { run, address } = await startWithPage(folder, ['--store', 'etcd', '--nodes', '3', ...load]);
         await withBrowser(async (browser) => {
           const { page, errors } = await newPage(browser);
@@ -105,7 +116,17 @@ describe.skipIf(!hasBrowser)('the live page', () => {
   test('fits on a phone, escapes names, and says when rkv is gone', async () => {
     await withFolder(async (folder) => {
       const name = '<img src=x onerror=alert(1)>';
-      const words = ['--driver', 'null', '--rate', '100', '--duration', '10m', '--name', name];
+      const words = [
+        '--driver',
+        'null',
+        '--no-busy-poll',
+        '--rate',
+        '100',
+        '--duration',
+        '10m',
+        '--name',
+        name,
+      ];
       const { run, address } = await startWithPage(folder, words);
       await withBrowser(async (browser) => {
         const phone = { viewport: { width: 390, height: 800 }, colorScheme: 'dark' as const };
@@ -171,7 +192,7 @@ test('a run goes on when the port of its page is taken', async () => {
 test('a fault from the page is measured in a run without planned faults', async () => {
   await withFolder(async (folder) => {
     const cluster = ['--nodes', '1', '-n', '1', '-r', '1', '-w', '1', '--ring-size', '8'];
-    const load = ['--operations', 'put=1', '--rate', '50', '--duration', '10m'];
+    const load = ['--operations', 'put=1', '--no-busy-poll', '--rate', '50', '--duration', '10m'];
     const { run, address } = await startWithPage(folder, [...cluster, ...load]);
     const { origin, hash } = new URL(address);
     const post = (command: string, body = '') =>

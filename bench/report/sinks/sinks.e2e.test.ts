@@ -29,6 +29,7 @@ const load = [
   'null',
   '--operations',
   'get=1',
+  '--no-busy-poll',
   '--rate',
   '500',
   '--duration',

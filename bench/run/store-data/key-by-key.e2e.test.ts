@@ -10,7 +10,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import { openDriver } from '../../../drivers/conformance.js';
 import { dynamodbDriver } from '../../../drivers/dynamodb/dynamodb.js';
 import type { Results } from '../../../results/schema.js';
-import { rkv, runRkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { rkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
 import { freePort, missingProgram, startDynalite, startStore, type TestStore } from '../../testing/stores.js';
 
 const clean = ['--key-prefix', 'b:', '--clean-up'];
@@ -82,7 +83,7 @@ describe.skipIf(memcachedMissing !== undefined)('on shared memcached servers', (
   test('a run deletes and counts only its own keys, on every server', async () => {
     await withFolder(async (folder) => {
       const load = ['--preload', '--key-generator', 'uniform_int:2000', '--threads', '2'];
-      const { code, stdout, stderr } = await runRkv(flags(folder, 'memcached', ports(), ...clean, ...load));
+      const { code, stdout, stderr } = await callRkv(flags(folder, 'memcached', ports(), ...clean, ...load));
       expect(stderr).toContain('This run writes keys b:1 to b:2000 of');
       const { cleanUp } = await resultsIn(folder);
       // A worker writes to one of the servers, so most keys are on both.
@@ -98,7 +99,7 @@ describe.skipIf(memcachedMissing !== undefined)('on shared memcached servers', (
   test('only keys that existed count as deleted', async () => {
     await withFolder(async (folder) => {
       const load = [...few, ...puts, '--max-operations', '1'];
-      await runRkv(flags(folder, 'memcached', [store.port], ...clean, ...load));
+      await callRkv(flags(folder, 'memcached', [store.port], ...clean, ...load));
       const { cleanUp } = await resultsIn(folder);
       expect(cleanUp).toEqual({ keyPrefix: 'b:', deleted: 1, problem: null });
       await expectOnlyTheirs();
@@ -109,7 +110,7 @@ describe.skipIf(memcachedMissing !== undefined)('on shared memcached servers', (
     await withFolder(async (folder) => {
       await ask(stores[1]!, 'set b:500 0 0 6\r\ntheirs');
       const sets = await statOf(store, 'cmd_set');
-      const { code, stderr } = await runRkv(flags(folder, 'memcached', ports(), ...clean, ...few));
+      const { code, stderr } = await callRkv(flags(folder, 'memcached', ports(), ...clean, ...few));
       expect(stderr).toMatch(
         /cleanUp: would delete existing keys, such as b:500; choose an unused --key-prefix/,
       );
@@ -166,7 +167,7 @@ describe.skipIf(memcachedMissing !== undefined)('on shared memcached servers', (
   ])('keys that cannot be checked are rejected with a one-sentence error: %s', async (message, load) => {
     await withFolder(async (folder) => {
       const sets = await statOf(store, 'cmd_set');
-      const { code, stderr } = await runRkv(flags(folder, 'memcached', [store.port], ...clean, ...load));
+      const { code, stderr } = await callRkv(flags(folder, 'memcached', [store.port], ...clean, ...load));
       expect(stderr).toMatch(message);
       expect([code, await statOf(store, 'cmd_set')]).toEqual([3, sets]);
     });
@@ -225,7 +226,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
   test('a run deletes all of its own keys and no others', async () => {
     await withFolder(async (folder) => {
       const mine = await driverIn(folder);
-      const { code, stdout } = await runRkv(flags(folder, mine, [port], ...clean, ...few, '--preload'));
+      const { code, stdout } = await callRkv(flags(folder, mine, [port], ...clean, ...few, '--preload'));
       expect(stdout).toContain('Deleted 500 keys that begin with b:');
       expect([code, [...values.keys()]]).toEqual([0, ['theirs', 'b:theirs']]);
       expect(writes).toBeGreaterThanOrEqual(500);
@@ -236,12 +237,12 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
     await withFolder(async (folder) => {
       const mine = await driverIn(folder);
       kept = /./;
-      const forbidden = await runRkv(flags(folder, mine, [port], ...clean, ...few));
+      const forbidden = await callRkv(flags(folder, mine, [port], ...clean, ...few));
       expect(forbidden.stderr).toMatch(
         /^rkv: the store does not delete keys \(.*403.*\); remove --clean-up$/m,
       );
       values.set('b:500', Buffer.from('theirs'));
-      const taken = await runRkv(flags(folder, mine, [port], ...clean, ...few));
+      const taken = await callRkv(flags(folder, mine, [port], ...clean, ...few));
       expect(taken.stderr).toContain('such as b:500; choose');
       expect([forbidden.code, taken.code, writes, values.size]).toEqual([3, 3, 0, 3]);
     });
@@ -251,7 +252,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
     await withFolder(async (folder) => {
       const mine = await driverIn(folder);
       kept = /^b:7$/;
-      const { code, stdout } = await runRkv(flags(folder, mine, [port], ...clean, ...few, '--preload'));
+      const { code, stdout } = await callRkv(flags(folder, mine, [port], ...clean, ...few, '--preload'));
       expect(stdout).toMatch(
         /Keys that begin with b: are left in the store \(.*403.*\); delete them manually/,
       );
@@ -292,11 +293,11 @@ describe('on DynamoDB', () => {
     await run('put', theirs, Buffer.from('1'));
     await withFolder(async (folder) => {
       const load = [...clean, '--preload', '--key-generator', 'uniform_int:100'];
-      const first = await runRkv(flags(folder, 'dynamodb', [store.port], ...load));
+      const first = await callRkv(flags(folder, 'dynamodb', [store.port], ...load));
       expect(first.stdout).toContain('Deleted 100 keys that begin with b:');
       expect(await run('get', ofRun)).toEqual({ kind: 'missing' });
       await run('put', ofRun, Buffer.from('2'));
-      const second = await runRkv(flags(folder, 'dynamodb', [store.port], ...load));
+      const second = await callRkv(flags(folder, 'dynamodb', [store.port], ...load));
       expect(second.stderr).toContain('such as b:7; choose');
       expect([first.code, second.code]).toEqual([0, 3]);
     });

@@ -84,6 +84,5 @@ test('only keys that existed count as deleted, however workers and messages inte
       for (let at = 0; at < mixed.length; at += size + 1) seen.add(reportOf(mixed.slice(at, at + size + 1)));
       expect(seen.deleted).toBe(keys.filter(({ found, replies }) => found && replies).length);
     }),
-    { seed: 7 },
   );
 });

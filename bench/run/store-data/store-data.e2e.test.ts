@@ -3,7 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Results } from '../../../results/schema.js';
-import { runRkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { startRkv, until, withFolder } from '../../testing/run-rkv.js';
 import { freePort, redisMissing, startRedis, type TestRedis } from '../../testing/stores.js';
 
 const prefix = 'be*n[c]h:';
@@ -49,7 +50,7 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
         '--key-generator',
         'uniform_int:5000',
       ];
-      const { code, stdout, stderr } = await runRkv(flags(folder, ...clean));
+      const { code, stdout, stderr } = await callRkv(flags(folder, ...clean));
       expect(stderr).toMatch(
         `This run writes keys ${prefix}1 to ${prefix}5000 of 127.0.0.1:${redis.port}, db 0, which holds 3 keys.\n`,
       );
@@ -65,14 +66,14 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
 
   test('a server that is listed twice has its keys counted once', async () => {
     await withFolder(async (folder) => {
-      const { stderr } = await runRkv(flags(folder, '--endpoint', `127.0.0.1:${redis.port}`));
+      const { stderr } = await callRkv(flags(folder, '--endpoint', `127.0.0.1:${redis.port}`));
       expect(stderr).toContain(`of 127.0.0.1:${redis.port}, db 0, which holds 3 keys.\n`);
     });
   });
 
   test('pre-existing keys under the prefix cause clean-up to be rejected before any write', async () => {
     await withFolder(async (folder) => {
-      const { code, stderr } = await runRkv(
+      const { code, stderr } = await callRkv(
         flags(folder, '--key-prefix', 'bench:', '--clean-up', '--setup', 'SET setup 1', '--preload'),
       );
       expect(stderr).toMatch(/cleanUp: would delete existing keys, such as bench:theirs; choose/);
@@ -136,7 +137,7 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
       };
       const file = join(folder, 'load.json');
       await writeFile(file, JSON.stringify(config));
-      const { code, stderr } = await runRkv(flags(folder, '--config', file));
+      const { code, stderr } = await callRkv(flags(folder, '--config', file));
       expect(stderr).toContain('This run writes keys user:1 to user:100 of');
       expect([code, cli('DBSIZE'), cli('GET', 'setup'), cli('GET', 'ended')]).toEqual([
         0,
@@ -152,7 +153,7 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
   test('a verified run and its replay use the same keys under different prefixes', async () => {
     await withFolder(async (folder) => {
       const load = ['--operations', 'put=1,get=1', '--key-generator', 'uuid_v4_s', '--max-operations', '200'];
-      const recorded = await runRkv(flags(folder, ...load, '--record', '--verify', '--key-prefix', 'a:'));
+      const recorded = await callRkv(flags(folder, ...load, '--record', '--verify', '--key-prefix', 'a:'));
       expect(recorded.stdout).toContain('PASSED: integrity, no-lost-writes');
       const { verification } = await resultsIn(folder);
       expect(verification).toMatchObject({ audit: { unread: 0, skipped: null }, broken: [] });
@@ -165,7 +166,7 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
       const first = keysOf('a:');
       const again = ['--endpoint', `127.0.0.1:${redis.port}`, '--no-charts', '--key-prefix', 'b:'];
       const run = join(folder, 'results', 'current');
-      await runRkv(['bench', 'replay', run, '--results', join(folder, 'again'), ...again]);
+      await callRkv(['bench', 'replay', run, '--results', join(folder, 'again'), ...again]);
       expect(keysOf('b:')).toEqual(first);
     });
   });
@@ -173,7 +174,7 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
   test('an unusable store produces a one-sentence error', async () => {
     await withFolder(async (folder) => {
       const clean = ['--key-prefix', 'b:', '--clean-up'];
-      const unreachable = await runRkv([
+      const unreachable = await callRkv([
         'bench',
         'run',
         '--endpoint',
@@ -183,7 +184,7 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
         folder,
       ]);
       expect(unreachable.stderr).toMatch(/^rkv: cannot connect to .*; start the store.*\n$/);
-      const other = await runRkv([
+      const other = await callRkv([
         'bench',
         'run',
         '--endpoint',
@@ -198,7 +199,7 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
 
   test('an invalid setup is reported, and nothing is measured', async () => {
     await withFolder(async (folder) => {
-      const { code, stderr } = await runRkv(flags(folder, '--setup', 'SETT a 1'));
+      const { code, stderr } = await callRkv(flags(folder, '--setup', 'SETT a 1'));
       expect(stderr).toMatch(
         /setup: the command "SETT a 1" failed \(ERR unknown command.*nothing was measured/,
       );

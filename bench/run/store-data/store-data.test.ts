@@ -23,11 +23,11 @@ test('if a store rejects the load, the error is reported and no writes are annou
   expect(await notesOf(refuse)).toBe('the store refuses the login');
 });
 
-test('if a store accepts the load, the writes are still announced', async () => {
+test('if a store accepts the load, the writes are still announced', { tags: 'slow' }, async () => {
   expect(await notesOf(() => ({ run: () => ({ kind: 'ok' }) }))).toMatch(/^This run writes keys 1 to 100000/);
 });
 
-test('a repeated address is listed once', async () => {
+test('a repeated address is listed once', { tags: 'slow' }, async () => {
   const notes = await notesOf(() => ({ run: () => ({ kind: 'ok' }) }), Array(5).fill('127.0.0.1:1'));
   expect(notes).toMatch(/^This run writes keys 1 to 100000 of 127.0.0.1:1\.$/m);
 });

@@ -1,11 +1,11 @@
 // Simulates comparisons that look at their pairs after every one, and stop as soon as they are decided.
 import { expect, test } from 'vitest';
+import { testSeed as seed } from '../../../platform/testing/property-runs.js';
 import { normal } from '../../experiments/compare/testing/synthetic-runs.js';
 import { Xoshiro128 } from '../random/index.js';
 import { sequenceInterval, sequenceP, summarize } from './confidence-sequence.js';
 import { type Decision, decideEffect, pairsMin, pairsToDecide } from './decide-effect.js';
 
-const seed = Number(process.env.RKV_SEED ?? 1);
 const pairsMax = 50;
 const rulesOf = (tolerance: number) => ({ failsAbove: tolerance, passesUpTo: tolerance, confidence: 0.95 });
 
@@ -68,6 +68,7 @@ function simulate(world: World, comparisons: number): Record<Decision['state'], 
 
 test.each(Object.keys(noises) as (keyof typeof noises)[])(
   'with %s noise, at most 5% of regressions just above the tolerance pass, and at most 5% just below it fail',
+  { tags: 'slow' },
   (noise) => {
     const world = { deviation: 0.01, tolerance: 0.02, noise, isUnchecked: true };
     expect(simulate({ ...world, short: 0.0201 }, 1000).passed, `seed ${seed}`).toBeLessThanOrEqual(50);
@@ -75,7 +76,9 @@ test.each(Object.keys(noises) as (keyof typeof noises)[])(
   },
 );
 
-test('equal stores pass quickly, and a clear regression fails even on a noisy machine', () => {
+test('equal stores pass quickly, and a clear regression fails even on a noisy machine', {
+  tags: 'slow',
+}, () => {
   const equal = simulate({ short: 0, deviation: 0.01, tolerance: 0.02 }, 300);
   expect(equal).toMatchObject({ failed: 0 });
   expect(equal.passed).toBeGreaterThan(285);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { Random } from './random.js';
 import { createRandom, randomAlgorithms, type Seed, workerStreams } from './worker-streams.js';
 
@@ -66,7 +67,7 @@ describe('random numbers', () => {
           expect(randomOf(word).uniform(limit)).toBe(Number(word % range) + 1);
         }
       }),
-      { numRuns: 2000 },
+      { numRuns: propertyRuns(2000) },
     );
   });
 

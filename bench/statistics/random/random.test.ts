@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { limbMask } from './erlang-random.js';
 import { Random } from './random.js';
 import { createRandom, randomAlgorithms, type Seed, workerStreams } from './worker-streams.js';
@@ -81,7 +82,7 @@ describe('random numbers', () => {
         const random = new Random({ high, low, advance: () => {}, jump: () => {}, clone });
         expect(random.uniform(range)).toBe(Number(rest) + 1);
       }),
-      { numRuns: 5000 },
+      { numRuns: propertyRuns(5000) },
     );
   });
 

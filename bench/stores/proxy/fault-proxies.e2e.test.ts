@@ -4,8 +4,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { resultsSchema } from '../../../results/schema.js';
+import { callRkv } from '../../testing/call-rkv.js';
 import { redisCli, startRedisCluster } from '../../testing/redis-cluster.js';
-import { runRkv, withFolder } from '../../testing/run-rkv.js';
+import { withFolder } from '../../testing/run-rkv.js';
 import { freePort, redisMissing, startRedis } from '../../testing/stores.js';
 
 const workers = 30;
@@ -24,7 +25,7 @@ async function bench(args: readonly string[], faults: readonly string[]) {
   const planned = faults.flatMap((fault) => ['--fault', fault]);
   const quiet = ['--no-charts', '--quiet', '--json'];
   const ended = await withFolder((folder) =>
-    runRkv(['bench', 'run', ...load, ...quiet, ...planned, ...args], folder),
+    callRkv(['bench', 'run', ...load, ...quiet, ...planned, ...args], folder),
   );
   const results = () => resultsSchema.parse(JSON.parse(ended.stdout || expect.fail(ended.stderr)));
   return { ...ended, results };

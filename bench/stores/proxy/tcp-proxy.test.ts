@@ -4,13 +4,13 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
+import { testSeed as seed } from '../../../platform/testing/property-runs.js';
 import { Xoshiro128 } from '../../statistics/random/index.js';
 import { until } from '../../testing/run-rkv.js';
 import { freePort } from '../../testing/stores.js';
 import { heldBytesMax } from './proxy-link.js';
 import { TcpProxy } from './tcp-proxy.js';
 
-const seed = Number(process.env.RKV_SEED ?? 1);
 const host = '127.0.0.1';
 const echo = (socket: Socket): unknown => socket.pipe(socket);
 const delay = (latencyMs: number, jitterMs = 0) => ({ kind: 'delay', latencyMs, jitterMs }) as const;
@@ -61,7 +61,9 @@ function endOf(socket: Socket): Promise<string | undefined> {
   });
 }
 
-test(`bytes arrive intact and in order while delays start and end (seed ${seed})`, async () => {
+test(`bytes arrive intact and in order while delays start and end (seed ${seed})`, {
+  tags: 'slow',
+}, async () => {
   const proxy = await proxied(echo);
   const converse = async (stream: number): Promise<void> => {
     const random = new Xoshiro128([seed, stream, 0]);
@@ -87,7 +89,9 @@ test(`bytes arrive intact and in order while delays start and end (seed ${seed})
   await Promise.all([0, 1, 2, 3].map(converse));
 });
 
-test('no round trip is faster than the latency minus the jitter, and the jitter reaches above the latency', async () => {
+test('no round trip is faster than the latency minus the jitter, and the jitter reaches above the latency', {
+  tags: 'slow',
+}, async () => {
   const proxy = await proxied(echo);
   const client = clientOf(proxy);
   proxy.disturb(delay(10, 8));
@@ -101,7 +105,7 @@ test('no round trip is faster than the latency minus the jitter, and the jitter 
   expect(Math.max(...timesMs)).toBeGreaterThan(16);
 });
 
-test('pipelined requests are delayed side by side', async () => {
+test('pipelined requests are delayed side by side', { tags: 'slow', timeout: 30_000 }, async () => {
   const proxy = await proxied(echo);
   const client = clientOf(proxy);
   proxy.disturb(delay(500));
@@ -114,7 +118,7 @@ test('pipelined requests are delayed side by side', async () => {
   // One after the other, the replies would take 100 s.
   await until('all replies', () => client.received().length === 200, 20_000);
   expect(performance.now() - startMs).toBeGreaterThanOrEqual(500);
-}, 30_000);
+});
 
 test.each([
   ['replies are held back', (proxy: TcpProxy) => void proxy.disturb(delay(60_000))],

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import type { Proof } from '../../../results/schema.js';
 import { Xoshiro128 } from '../../statistics/random/index.js';
 import {
@@ -19,7 +20,7 @@ import { HistoryParser } from './history-parser.js';
 import { judgeHistory } from './judge-history.js';
 
 const auditor = simulatedAuditor;
-const runs = Number(process.env.FUZZ_RUNS ?? 3000);
+const runs = propertyRuns(3000);
 
 /** A run of three workers on one key of a store that sometimes returns an old value. */
 function randomRun(seed: number): History {
@@ -55,7 +56,10 @@ const linesOf = (history: History): string[] => [
   ...historyLines({ history, auditor, nameOf: String, incomplete: undefined }),
 ];
 
-test('the history of a run gets the same verdict as the run, and no process continues after info', () => {
+test('the history of a run gets the same verdict as the run, and no process continues after info', {
+  tags: 'slow',
+  timeout: 600_000,
+}, () => {
   let failed = 0;
   for (let seed = 1; seed <= runs; seed++) {
     const history = randomRun(seed);
@@ -72,9 +76,12 @@ test('the history of a run gets the same verdict as the run, and no process cont
   }
   expect(failed / runs).toBeGreaterThan(0.15);
   expect(failed / runs).toBeLessThan(0.85);
-}, 600_000);
+});
 
-test('a history with cas gets the same verdict as its run, also if only a failed comparison is wrong', () => {
+test('a history with cas gets the same verdict as its run, also if only a failed comparison is wrong', {
+  tags: 'slow',
+  timeout: 600_000,
+}, () => {
   const failed = new Set<string>();
   for (let seed = 1; seed <= runs / 3; seed++) {
     const kind = (['refuses', 'does not compare', 'rolls back'] as const)[seed % 3]!;
@@ -92,7 +99,7 @@ test('a history with cas gets the same verdict as its run, also if only a failed
     failed.add(found.join());
   }
   expect([...failed]).toEqual(expect.arrayContaining(['', 'false-mismatch']));
-}, 600_000);
+});
 
 /** Rebuilds a history from a proof alone. */
 function historyOf({ operations }: Pick<Proof, 'operations'>): History {
@@ -112,7 +119,10 @@ function historyOf({ operations }: Pick<Proof, 'operations'>): History {
   return history;
 }
 
-test('each kind of violation has a proof, whose operations alone are not linearizable', () => {
+test('each kind of violation has a proof, whose operations alone are not linearizable', {
+  tags: 'slow',
+  timeout: 600_000,
+}, () => {
   for (let seed = 1; seed <= runs; seed++) {
     const { counts, proofs } = checkHistory(randomRun(seed), { auditor });
     expect(proofs.map(({ kind }) => kind).sort(), `seed ${seed}`).toEqual(
@@ -124,7 +134,7 @@ test('each kind of violation has a proof, whose operations alone are not lineari
       expect(outcomeOf(linesOf(historyOf(proof))), `seed ${seed}: ${JSON.stringify(proof)}`).toBe('failed');
     }
   }
-}, 600_000);
+});
 
 test('a proof says who read what, and how late', () => {
   const history = new History(4);

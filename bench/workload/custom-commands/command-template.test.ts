@@ -162,7 +162,6 @@ describe('a command', () => {
         expect(bytesOfText(text)).toEqual(Buffer.concat([Buffer.from('😀'), bytes]));
         expect(bytesOfText(textOfBytes(bytes))).toEqual(bytes);
       }),
-      { seed: 1 },
     );
   });
 

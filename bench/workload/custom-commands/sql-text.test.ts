@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { changesSession, isSqlQuery, type SqlDialect, sqlKeywords, sqlStatements } from './sql-text.js';
 import { joinTransactions, setupSessionWarning } from './sql-text-script.js';
 
-const fuzz = { seed: 37, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) };
+const fuzz = { numRuns: propertyRuns(1000) };
 const split = (text: string, dialect: SqlDialect): string[] =>
   sqlStatements(text, dialect).map((pieces) => pieces.map((piece) => piece.text).join(''));
 

@@ -63,7 +63,9 @@ describe('zipfian_int', () => {
     expectShares(frequencies(['zipfian_int', count, theta], count), grayShares(count, theta));
   });
 
-  test('follows Zipf’s law exactly for the top two keys, and within 6% for the top 10 to 1,000', () => {
+  test('follows Zipf’s law exactly for the top two keys, and within 6% for the top 10 to 1,000', {
+    tags: 'slow',
+  }, () => {
     const count = 10_000;
     const counts = frequencies(['zipfian_int', count, 0.99], count);
     const law = Array.from({ length: count }, (_, k) => (k + 1) ** -0.99 / zeta(count, 0.99));

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { type ArrivalSource, type OpenSchedule, runArrivals, workerArrivals } from './arrivals.js';
 import { arrivalsOf, RateCurve, type RateProfile, type RateSpan, withLead } from './rate-profile.js';
 
@@ -110,7 +111,7 @@ describe('RateCurve', () => {
           }
         },
       ),
-      { numRuns: 60 },
+      { numRuns: propertyRuns(60) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { integerKeyMax, isRecording, parseRecording, RecordingWriter, recordingHead } from './recording.js';
 import { isRedisMonitor, parseRedisMonitor } from './redis-monitor.js';
 import { keyOf, keyStart, type Trace, TraceBuilder, TraceError } from './trace.js';
@@ -9,7 +10,7 @@ import { hitRatios, preloadOf } from './trace-preload.js';
 import { isTwitterTrace, parseTwitterTrace } from './twitter-trace.js';
 
 const csvTrace = (text: string): Trace => parseTraceCsv(text).trace;
-const fuzz = { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 200) };
+const fuzz = { numRuns: propertyRuns(200) };
 
 function entriesOf(trace: Trace) {
   return Array.from({ length: trace.count }, (_, k) => ({
@@ -42,7 +43,7 @@ describe('a CSV trace', () => {
           entriesOf(trace),
         );
       }),
-      { seed: 1, numRuns: 30 },
+      { numRuns: propertyRuns(30) },
     );
   });
 
@@ -220,7 +221,7 @@ describe('a recorded run', () => {
           .toSorted((a, b) => a.atUs - b.atUs);
         expect(entriesOf(read.trace)).toEqual(expected);
       }),
-      { seed: 1, numRuns: 100 },
+      { numRuns: propertyRuns(100) },
     );
   });
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConnectionPool, idleConnections } from './connection-pool.js';
 
-test('workers never share a connection, and each gets the one announced for it', () => {
+test('workers never share a connection, and each gets the one announced for it', { tags: 'slow' }, () => {
   const workers = 5;
   const request = fc.record({ ticket: fc.nat(workers - 1), node: fc.nat(2) });
   fc.assert(
@@ -18,7 +18,6 @@ test('workers never share a connection, and each gets the one announced for it',
         expect(new Set(held.values()).size).toBe(held.size);
       }
     }),
-    { seed: 1 },
   );
 });
 

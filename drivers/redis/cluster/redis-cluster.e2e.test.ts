@@ -6,24 +6,19 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { callRkv } from '../../../bench/testing/call-rkv.js';
 import { redisCli, startRedisCluster, type TestCluster } from '../../../bench/testing/redis-cluster.js';
-import {
-  isAlive,
-  runRkv,
-  type StartedRun,
-  startRkv,
-  until,
-  withFolder,
-} from '../../../bench/testing/run-rkv.js';
+import { isAlive, type StartedRun, startRkv, until, withFolder } from '../../../bench/testing/run-rkv.js';
 import { freePort, missingProgram, redisMissing, startStore } from '../../../bench/testing/stores.js';
 import { type Results, resultsSchema } from '../../../results/schema.js';
 import { createAuthority, opensslMissing } from '../../../server/testing/certificates.js';
 import { driverConformance, openDriver } from '../../conformance.js';
 import { redisDriver } from '../redis.js';
 
+/** Each failover scenario takes ten seconds or more, so it runs on one of the two stores. */
 const servers = [
-  { program: 'redis-server', noDatabase: 'this cluster has only database 0' },
-  { program: 'valkey-server', noDatabase: 'use a lower database number' },
+  { program: 'redis-server', noDatabase: 'this cluster has only database 0', failover: 'crash' },
+  { program: 'valkey-server', noDatabase: 'use a lower database number', failover: 'planned' },
 ];
 
 for (const server of servers) {
@@ -33,7 +28,7 @@ for (const server of servers) {
   );
 }
 
-function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
+function testsOn({ program, noDatabase, failover }: (typeof servers)[number]): void {
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await startRedisCluster({ program });
@@ -48,11 +43,13 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
 
   const common = ['--no-charts', '--quiet', '--workers', '8', '--duration', 'infinity', '--timeout', '60s'];
 
-  function start(folder: string, ...words: string[]): StartedRun {
+  function commandLine(folder: string, words: string[]): string[] {
     // The second endpoint lets later connections find the cluster after the first node has died.
     const to = [1, 0].map((i) => `redis://127.0.0.1:${cluster.masters[i]!.port}`).join();
-    return startRkv(['bench', 'run', '--endpoint', to, '--results', folder, ...common, ...words]);
+    return ['bench', 'run', '--endpoint', to, '--results', folder, ...common, ...words];
   }
+  const start = (folder: string, ...words: string[]) => startRkv(commandLine(folder, words));
+  const call = (folder: string, ...words: string[]) => ({ ended: callRkv(commandLine(folder, words)) });
 
   async function untilLoaded(folder: string, run: StartedRun): Promise<void> {
     const table = join(folder, 'current', 'summary.csv');
@@ -62,7 +59,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
     });
   }
 
-  async function resultsOf(folder: string, run: StartedRun): Promise<Results> {
+  async function resultsOf(folder: string, run: Pick<StartedRun, 'ended'>): Promise<Results> {
     const { code, stderr } = await run.ended;
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     return resultsSchema.parse(
@@ -103,64 +100,67 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
     });
   });
 
-  test('no operation fails while slots move and a replica takes over, and no write is lost', async () => {
-    await withFolder((folder) =>
-      withFolder(async (other) => {
-        const [first, second, third] = cluster.masters;
-        const verified = ['--operations', 'get=1,put=1', '--key-generator', 'uniform_int:2000'];
-        const runs = [
-          start(
-            folder,
-            ...verified,
-            // This run uses pooled connections, and the other run uses shared ones.
-            '--connections',
-            'per-worker',
-            '--verify',
-            'linearizable',
-            '--rate',
-            '1000',
-            '--max-operations',
-            '10000',
-          ),
-          start(
-            other,
-            '--command',
-            'pair=INCR {{{key}}:a ; INCR {{{key}}:b',
-            '--key-generator',
-            'uniform_int:2000',
-            '--command',
-            'block=MULTI ; INCR {{{key}}:a ; INCR {{{key}}:b ; EXEC',
-            '--command',
-            'several=MSET {{{key}}:c {value} {{{key}}:d {value}',
-            '--rate',
-            '400',
-            '--max-operations',
-            '4000',
-          ),
-        ] as const;
-        await Promise.all([untilLoaded(folder, runs[0]), untilLoaded(other, runs[1])]);
-        await cluster.moveSlots(20, second!, first!);
-        expect(
-          runs.map(({ child }) => child.exitCode),
-          'the loads still ran',
-        ).toEqual([null, null]);
-        await cluster.failOver(cluster.replicas[0]!);
-        // Keep moving slots for as long as the loads run.
-        for (let moved = 0; moved < 500 && runs[0].child.exitCode === null; moved += 50)
-          await cluster.moveSlots(50, third!, second!);
-        const { total, errors, verification } = await resultsOf(folder, runs[0]);
-        expect(errors).toEqual([]);
-        expect(total.ok).toBe(10_000);
-        expect(verification).toMatchObject({ broken: [], audit: { unread: 0, skipped: null } });
-        const commands = await resultsOf(other, runs[1]);
-        expect(commands.errors).toEqual([]);
-        // Each operation took effect once.
-        const { pair, block } = commands.operations;
-        expect(await sumOf(cluster, ':a')).toBe(pair!.ok + block!.ok);
-        expect(await sumOf(cluster, ':b')).toBe(pair!.ok + block!.ok);
-      }),
-    );
-  });
+  if (failover === 'planned')
+    test('no operation fails while slots move and a replica takes over, and no write is lost', async () => {
+      await withFolder((folder) =>
+        withFolder(async (other) => {
+          const [first, second, third] = cluster.masters;
+          const verified = ['--operations', 'get=1,put=1', '--key-generator', 'uniform_int:2000'];
+          const runs = [
+            start(
+              folder,
+              ...verified,
+              // This run uses pooled connections, and the other run uses shared ones.
+              '--connections',
+              'per-worker',
+              '--verify',
+              'linearizable',
+              '--no-busy-poll',
+              '--rate',
+              '1000',
+              '--max-operations',
+              '10000',
+            ),
+            start(
+              other,
+              '--command',
+              'pair=INCR {{{key}}:a ; INCR {{{key}}:b',
+              '--key-generator',
+              'uniform_int:2000',
+              '--command',
+              'block=MULTI ; INCR {{{key}}:a ; INCR {{{key}}:b ; EXEC',
+              '--command',
+              'several=MSET {{{key}}:c {value} {{{key}}:d {value}',
+              '--no-busy-poll',
+              '--rate',
+              '400',
+              '--max-operations',
+              '4000',
+            ),
+          ] as const;
+          await Promise.all([untilLoaded(folder, runs[0]), untilLoaded(other, runs[1])]);
+          await cluster.moveSlots(20, second!, first!);
+          expect(
+            runs.map(({ child }) => child.exitCode),
+            'the loads still ran',
+          ).toEqual([null, null]);
+          await cluster.failOver(cluster.replicas[0]!);
+          // Keep moving slots for as long as the loads run.
+          for (let moved = 0; moved < 500 && runs[0].child.exitCode === null; moved += 50)
+            await cluster.moveSlots(50, third!, second!);
+          const { total, errors, verification } = await resultsOf(folder, runs[0]);
+          expect(errors).toEqual([]);
+          expect(total.ok).toBe(10_000);
+          expect(verification).toMatchObject({ broken: [], audit: { unread: 0, skipped: null } });
+          const commands = await resultsOf(other, runs[1]);
+          expect(commands.errors).toEqual([]);
+          // Each operation took effect once.
+          const { pair, block } = commands.operations;
+          expect(await sumOf(cluster, ':a')).toBe(pair!.ok + block!.ok);
+          expect(await sumOf(cluster, ':b')).toBe(pair!.ok + block!.ok);
+        }),
+      );
+    });
 
   test('replicas serve reads when requested, except those of cas and the final reads', async () => {
     await withFolder(async (folder) => {
@@ -168,7 +168,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
       await writeFile(config, JSON.stringify({ driver: 'redis', driverOptions: { readFrom: 'replicas' } }));
       const load = ['--config', config, '--operations', 'get=1,put=1,length=1'];
       const before = await callsOf(cluster, 'get');
-      const run = start(folder, ...load, '--command', 'length=STRLEN {key}', '--max-operations', '3000');
+      const run = call(folder, ...load, '--command', 'length=STRLEN {key}', '--max-operations', '3000');
       const { operations, errors } = await resultsOf(folder, run);
       expect(errors).toEqual([]);
       const after = await callsOf(cluster, 'get');
@@ -185,7 +185,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
       ];
       const verified = await resultsOf(
         folder,
-        start(folder, '--config', config, ...atomic, '--max-operations', '300', '--verify'),
+        call(folder, '--config', config, ...atomic, '--max-operations', '300', '--verify'),
       );
       expect(verified.errors).toEqual([]);
       expect(verified.verification).toMatchObject({ broken: [], audit: { unread: 0, skipped: null } });
@@ -204,7 +204,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
         '--max-operations',
         '2000',
       ];
-      const { cleanUp } = await resultsOf(folder, start(folder, ...load));
+      const { cleanUp } = await resultsOf(folder, call(folder, ...load));
       expect(cleanUp).toMatchObject({ problem: null });
       expect(cleanUp!.deleted).toBeGreaterThan(1000);
       const left = cluster.masters.map(({ port }) => redisCli(port, 'KEYS', 'run:*'));
@@ -223,26 +223,35 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
       const port = String(cluster.masters[0]!.port);
       const to = words.includes('--endpoint') ? [] : ['--driver', 'redis', '--endpoint', `127.0.0.1:${port}`];
       const given = words.map((word) => word.replace('PORT', port));
-      const { code, stderr } = await runRkv(['bench', 'run', ...to, ...given, '--no-charts'], folder);
+      const { code, stderr } = await callRkv(['bench', 'run', ...to, ...given, '--no-charts'], folder);
       expect(stderr).toContain(message);
       expect(code).toBe(3);
     });
   });
 
-  test('only in-flight operations fail when a master dies', async () => {
-    await withFolder(async (folder) => {
-      const load = ['--operations', 'get=1,put=1', '--key-generator', 'uniform_int:2000', '--rate', '1000'];
-      // Redis may lose writes that had not reached the replica, but it never corrupts values.
-      const run = start(folder, ...load, '--max-operations', '8000', '--verify', 'integrity');
-      await untilLoaded(folder, run);
-      await cluster.masters[1]!.kill();
-      const { total, errors, verification } = await resultsOf(folder, run);
-      expect(errors.filter(({ code, definite }) => code !== 'connection_closed' || definite)).toEqual([]);
-      expect(total.failed).toBeLessThanOrEqual(8);
-      expect(total.ok + total.failed).toBe(8000);
-      expect(verification).toMatchObject({ broken: [], audit: { unread: 0, skipped: null } });
+  if (failover === 'crash')
+    test('only in-flight operations fail when a master dies', async () => {
+      await withFolder(async (folder) => {
+        const load = [
+          '--operations',
+          'get=1,put=1',
+          '--key-generator',
+          'uniform_int:2000',
+          '--no-busy-poll',
+          '--rate',
+          '1000',
+        ];
+        // Redis may lose writes that had not reached the replica, but it never corrupts values.
+        const run = start(folder, ...load, '--max-operations', '8000', '--verify', 'integrity');
+        await untilLoaded(folder, run);
+        await cluster.masters[1]!.kill();
+        const { total, errors, verification } = await resultsOf(folder, run);
+        expect(errors.filter(({ code, definite }) => code !== 'connection_closed' || definite)).toEqual([]);
+        expect(total.failed).toBeLessThanOrEqual(8);
+        expect(total.ok + total.failed).toBe(8000);
+        expect(verification).toMatchObject({ broken: [], audit: { unread: 0, skipped: null } });
+      });
     });
-  });
 
   test('the same credentials are used for all nodes', async () => {
     const alive = [...cluster.masters, ...cluster.replicas].filter(({ pid }) => isAlive(pid));

@@ -206,7 +206,9 @@ async function open(port: number, settings = {}) {
   return run;
 }
 
-test('the load leaves a frozen master for its replica, although the master was the only endpoint', async () => {
+test('the load leaves a frozen master for its replica, although the master was the only endpoint', {
+  tags: 'slow',
+}, async () => {
   let isFrozen = false;
   const replica = await startNode(() => '+OK\r\n');
   const master = await startNode(([name]) => {
@@ -219,7 +221,7 @@ test('the load leaves a frozen master for its replica, although the master was t
   expect(replica.received).toEqual(['SET 2 ']);
 });
 
-test('a slow master keeps its requests while the cluster lists it', async () => {
+test('a slow master keeps its requests while the cluster lists it', { tags: 'slow' }, async () => {
   let reloads = 0;
   let waiting: Socket | undefined;
   const master = await startNode(
@@ -235,7 +237,9 @@ test('a slow master keeps its requests while the cluster lists it', async () => 
   expect(await (await open(master.port))('put', 1)).toEqual({ kind: 'ok' });
 });
 
-test('reads move to a replica that returns without any error that would announce it', async () => {
+test('reads move to a replica that returns without any error that would announce it', {
+  tags: 'slow',
+}, async () => {
   let ports: number[] = [];
   let reloads = 0;
   const map = (): number[] => {

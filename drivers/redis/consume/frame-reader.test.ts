@@ -1,10 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { ReplyProtocolError } from '../resp/reply-reader.js';
 import { RespFrameReader } from './frame-reader.js';
 
 type Reply = string | number | null | Reply[];
-const runs = { seed: 47, numRuns: Number(process.env.FUZZ_RUNS ?? 300) };
+const runs = { numRuns: propertyRuns(300) };
 const text = fc.string({ unit: fc.constantFrom('a', '\r', '\n', '$', '*', '1', '\xff') });
 const { reply } = fc.letrec<{ reply: Reply }>((tie) => ({
   reply: fc.oneof(

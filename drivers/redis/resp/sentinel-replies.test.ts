@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { ErrorReply, type ReplyValue } from './reply-value.js';
 import { addressOf, epochOf, liveReplicasOf, masterNamesOf } from './sentinel-replies.js';
 
@@ -33,7 +34,7 @@ test('any reply gives a valid result or none', () => {
       expect(epochOf(value) ?? 0).toBeGreaterThanOrEqual(0);
       for (const name of masterNamesOf(value) ?? []) expect(name).toBeTypeOf('string');
     }),
-    { seed: 7, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
+    { numRuns: propertyRuns(1000) },
   );
 });
 

@@ -28,7 +28,14 @@ const valkeyMissing = missingProgram('valkey-server', '--version');
 function run(config: BenchConfigInput, during?: () => Promise<void>): Promise<Results> {
   return withFolder(async (folder) => {
     const file = join(folder, 'config.json');
-    const light = { mode: { rate: 100 }, concurrentWorkers: 4, threads: 1, warmUp: 0, duration: '100s' };
+    const light = {
+      mode: { rate: 100 },
+      busyPoll: false,
+      concurrentWorkers: 4,
+      threads: 1,
+      warmUp: 0,
+      duration: '100s',
+    };
     await writeFile(file, JSON.stringify({ ...light, ...config }));
     const { child, ended } = startRkv(['bench', 'run', '--config', file, '--results', folder, '--no-charts']);
     await during?.().finally(() => child.kill('SIGINT'));

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import {
   crashCopy,
   diskWith,
@@ -80,7 +81,9 @@ describe('a disk', () => {
     expect([read(after.storageOf(0), 'k'), after.storageOf(0).count]).toEqual(['newest', 3]);
   });
 
-  it('that another program fills at the last moment receives the accepted writes once there is space', async () => {
+  it('that another program fills at the last moment receives the accepted writes once there is space', {
+    tags: 'slow',
+  }, async () => {
     const disk = { isFull: true, refused: 0 };
     const openDisk = diskWith(({ write }) => ({
       write(file, buffers, offset, done) {
@@ -119,7 +122,9 @@ describe('a disk', () => {
     expect(read((await open({ directory })).storageOf(0), 'k')).toBe('v');
   });
 
-  it('that is full at startup still serves existing data, and accepts writes when there is space', async () => {
+  it('that is full at startup still serves existing data, and accepts writes when there is space', {
+    tags: 'slow',
+  }, async () => {
     const directory = folder();
     const first = await open({ directory });
     const [zero, one] = [first.storageOf(0), first.storageOf(1)];
@@ -186,7 +191,7 @@ describe('a disk', () => {
     expect([read(after, 'key0'), read(after, 'key1'), after.count]).toEqual(['value', undefined, 1]);
   });
 
-  it('that is intermittently full keeps every accepted write', async () => {
+  it('that is intermittently full keeps every accepted write', { tags: 'slow' }, async () => {
     const life = fc.record({
       room: fc.oneof(fc.nat(40), fc.constant(Number.POSITIVE_INFINITY)),
       freed: fc.constantFrom(0, 0, 1, 20),
@@ -233,7 +238,7 @@ describe('a disk', () => {
           await store.close();
         }
       }),
-      { numRuns: 100 },
+      { numRuns: propertyRuns(100) },
     );
     expect(held).toBeGreaterThan(0);
   });
@@ -376,7 +381,9 @@ describe('a disk', () => {
     await store.close();
   });
 
-  it('that hangs stalls the clock briefly, and stores the newest time when it recovers', async () => {
+  it('that hangs stalls the clock briefly, and stores the newest time when it recovers', {
+    tags: 'slow',
+  }, async () => {
     const directory = folder();
     const store = await open({ directory });
     const { commit } = RecordTable.prototype;

@@ -22,7 +22,7 @@ import type { DurableStore } from './store-options.js';
 afterEach(endTrial);
 
 describe('a store after a crash', () => {
-  it('has every synced write, its partitions, and a new incarnation', async () => {
+  it('has every synced write, its partitions, and a new incarnation', { tags: 'slow' }, async () => {
     const directory = folder();
     const store = await open({ directory });
     for (let i = 0; i < 100; i++) put(store.storageOf(i % 3), `key${i}`, `value${i}`);
@@ -70,7 +70,9 @@ test('makes the store readable only by its owner, and leaves other files unchang
 });
 
 describe('a checkpoint', () => {
-  it('keeps every record and count, whatever is written and removed before, during and after it', async () => {
+  it('keeps every record and count, whatever is written and removed before, during and after it', {
+    tags: 'slow',
+  }, async () => {
     const directory = folder();
     // Small enough to cause many checkpoints, each with several transactions.
     const limits = { checkpointBytes: 100_000, checkpointMs: 1, segmentBytes: 150_000 };
@@ -106,7 +108,7 @@ describe('a checkpoint', () => {
     expect(contents(await open({ directory }))).toEqual(seen);
   });
 
-  it('that was interrupted by a full disk resumes when there is space', async () => {
+  it('that was interrupted by a full disk resumes when there is space', { tags: 'slow' }, async () => {
     const directory = folder();
     const store = await open({ directory });
     for (let i = 0; i < 2500; i++) put(store.storageOf(i % 4), `key${i}`, `value${i}`);

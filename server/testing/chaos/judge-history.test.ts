@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { type HistoryOperation, HistoryWriter, promises, readHistory } from './history.js';
 import { judgeHistory, judgeKey } from './judge-history.js';
 
@@ -238,7 +239,7 @@ describe('for the history of a correct store', () => {
         const { history, last } = historyOf(drawn);
         expect(judgeKey([...history, last].map((one) => ({ ...one, consistency })))).toEqual([]);
       }),
-      { numRuns: 3000 },
+      { numRuns: propertyRuns(3000) },
     );
   });
 });
