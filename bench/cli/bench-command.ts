@@ -1,7 +1,14 @@
 // Registers the subcommands of `rkv bench`. Each is imported on demand, which keeps startup fast.
 import type { CommandModule } from 'yargs';
 
-const loaderTable = {
+type Loaders<Name extends string> = Readonly<Record<Name, () => Promise<CommandModule>>>;
+
+/** The commands have different argument types, so they need a cast to a common type. */
+function asLoaders<Name extends string>(table: Record<Name, () => Promise<unknown>>): Loaders<Name> {
+  return table as Loaders<Name>;
+}
+
+const subcommands = asLoaders({
   run: async () => (await import('./run-command.js')).runCommand,
   from: async () => (await import('./from/from-command.js')).fromCommand,
   sweep: async () => (await import('../experiments/sweep/sweep-command.js')).sweepCommand,
@@ -16,15 +23,14 @@ const loaderTable = {
   check: async () => (await import('./check-command.js')).checkCommand,
   list: async () => (await import('./list-command.js')).listCommand,
   drivers: async () => (await import('./list-command.js')).driversCommand,
-};
-export type BenchCommandName = keyof typeof loaderTable;
-
-// The commands have different argument types, so they need a cast to a common type.
-const subcommands = loaderTable as unknown as Readonly<Record<string, () => Promise<CommandModule>>>;
+});
+export type BenchCommandName = keyof typeof subcommands;
 
 /** Loads `rkv bench` with the named subcommand. Without a known name, it loads all of them for help and suggestions. */
 export async function loadBenchCommand(name = ''): Promise<CommandModule> {
-  const loaders = Object.hasOwn(subcommands, name) ? [subcommands[name]!] : Object.values(subcommands);
+  const loaders = Object.hasOwn(subcommands, name)
+    ? [subcommands[name as BenchCommandName]]
+    : Object.values(subcommands);
   const commands = await Promise.all(loaders.map((load) => load()));
   return {
     command: 'bench',
