@@ -42,8 +42,8 @@ const optimizedMsMin = 3000;
 /** A cold start costs a closed loop about 0.3 s of its throughput, which a run this long no longer shows. */
 const coldMattersMsMax = 60_000;
 
-/** rkv's own cost is the median of the windows in the second half of this round, when V8 has compiled the loop. */
-const costRound: Round = { rate: 0, durationMs: 300 };
+/** rkv's own cost is the lower quartile of the windows in this round's second half, because V8 may still be compiling. */
+const costRound: Round = { rate: 0, durationMs: 400 };
 /** A shorter run is not worth that time. */
 const costed = { msMin: 1000, operationsMin: 100_000 };
 
@@ -122,7 +122,7 @@ async function measureOwnCost(parts: RehearsalParts): Promise<Pick<Rehearsed, 'o
     const count = measured.operations.reduce((sum, { ok }) => sum + ok, 0);
     if (count > 0 && toMs > costRound.durationMs / 2) costsNs.push(((toMs - fromMs) * 1e6) / count);
   });
-  return costsNs.length === 0 ? {} : { ownNsPerOp: costsNs.sort((a, b) => a - b)[costsNs.length >> 1]! };
+  return costsNs.length === 0 ? {} : { ownNsPerOp: costsNs.sort((a, b) => a - b)[costsNs.length >> 2]! };
 }
 
 /** Like a real load, a round first waits for its start. */

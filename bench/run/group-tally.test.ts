@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { nullDriver } from '../../drivers/null.js';
+import { redisDriver } from '../../drivers/redis/redis.js';
 import { resolveStorePlan } from '../config/bench-plan.js';
 import { groupsOf } from '../config/client-groups.js';
 import { WindowRecorder } from '../load/window-recorder.js';
@@ -62,4 +63,31 @@ test('a backlog that the other group leaves behind counts as its effect', () => 
 test('drift within a period is still found', () => {
   const tally = tallyOf((second) => Math.max(1, second - 19));
   expect(groupSteadyState(tally, []).medianResponseTime?.isTrend).toBe(true);
+});
+
+test("messages that another group held up count as that group's effect", () => {
+  const groups = { readers: { consume: 'feed' }, feed: { produce: 'pubsub' }, scan: { duration: '2s' } };
+  const plan = resolveStorePlan(redisDriver, undefined, [{ duration: '9s', groups }]);
+  const all = groupsOf(plan);
+  const tally = new GroupTally(all[0]!, all, plan);
+  const recorder = new WindowRecorder({
+    operations: 2,
+    reportIntervalMs: 1000,
+    hasService: false,
+    hasLag: false,
+    measuredUs: null,
+    raw: false,
+    report: (window) => void tally.add(0, window),
+    reportSamples: () => {},
+    startEpochMs: () => 0,
+    takeSchedule: () => null,
+    takeThread: idleThread,
+  });
+  for (let second = 1; second <= 9; second++) {
+    const us = second === 5 ? 4e6 : 1000;
+    recorder.ok(1, 1, us, us, second * 1e6);
+    recorder.close(second * 1e6, second === 9);
+  }
+  const [scan] = besideOthers(tally);
+  expect([scan!.with!.responseTimeMs!.max, scan!.without!.responseTimeMs!.max]).toEqual([4000, 1]);
 });

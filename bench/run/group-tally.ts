@@ -4,7 +4,7 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import { type ClientGroup, isConstantLoad, periodOf } from '../config/client-groups.js';
 import { withoutSuccesses } from '../faults/slice-timeline.js';
 import { plannedMs, type WindowReport } from '../load/load-plan.js';
-import { FineSeries } from '../statistics/index.js';
+import { FineSeries, LatencyHistogram } from '../statistics/index.js';
 import { CollectedWindow, WindowMerger } from './collected-window.js';
 import { GroupReports } from './group-reports.js';
 import { LoadTally, steadyToMs } from './load-tally.js';
@@ -98,7 +98,7 @@ export class GroupTally extends LoadTally {
     if (window.toMs <= window.fromMs) return;
     for (const { other, during, outside, aftermath } of this.beside) {
       const period = periodOf(other);
-      const after = aftermath.get(thread);
+      const after = this.#deliversLate(report, period) ? 'backlog' : aftermath.get(thread);
       const isWith = overlap(period, window) || after === 'backlog';
       if (isWith) aftermath.set(thread, hasBacklog(report) ? 'backlog' : 'in flight');
       else aftermath.delete(thread);
@@ -107,6 +107,14 @@ export class GroupTally extends LoadTally {
       side.totals.add(report);
       side.ms += window.toMs - window.fromMs;
     }
+  }
+
+  /** A consumer has no schedule. Its backlog shows as messages that were due before the period ended. */
+  #deliversLate({ fromMs, measured }: WindowReport, { toMs }: Period): boolean {
+    if (!this.group.role.isIdle || fromMs < toMs + this.plan.reportIntervalMs) return false;
+    const delays = new LatencyHistogram();
+    for (const { latencies } of measured.operations) delays.mergeEncoded(latencies);
+    return fromMs - delays.maxUs / 1000 < toMs;
   }
 }
 

@@ -42,12 +42,13 @@ function harness(kind: 'postgres' | 'mysql', isObserved: boolean) {
     abandon: (reason: string) => void events.push(`abandoned: ${reason}`),
     flush: () => void connection.writer.take(),
   };
+  const sizes: number[] = [];
   const replies: SqlReplies = {
     session: { prepares: true, isPooled: false, autocommit: true },
     isObserved,
     ended: (rows, error) => void events.push(JSON.stringify({ rows, error })),
     observe: (source, start, end) => void events.push(`value ${source.toString('hex', start, end)}`),
-    row: () => {},
+    row: (bytes) => void sizes.push(bytes),
     refused: () => {},
   };
   const Protocol = { postgres: PostgresProtocol, mysql: MysqlProtocol }[kind];
@@ -57,7 +58,7 @@ function harness(kind: 'postgres' | 'mysql', isObserved: boolean) {
     replies,
   );
   protocol.begin();
-  return { events, awaited, protocol };
+  return { events, sizes, awaited, protocol };
 }
 
 function cutAt(stream: Buffer, cuts: readonly number[]): Buffer[] {
@@ -152,7 +153,7 @@ describe.each(protocols)('the $kind protocol', ({ kind, prepared, write, code })
         fc.array(fc.nat({ max: 5000 })),
         fc.boolean(),
         (sent, cuts, isObserved) => {
-          const { events, awaited, protocol } = harness(kind, isObserved);
+          const { events, sizes, awaited, protocol } = harness(kind, isObserved);
           protocol.read(prepared, prepared.length);
           for (const index of sent.keys()) awaited.push(index);
           const stream = Buffer.concat(sent.map(write));
@@ -165,6 +166,7 @@ describe.each(protocols)('the $kind protocol', ({ kind, prepared, write, code })
             }),
           ]);
           expect(events).toEqual(['opened', ...expected]);
+          expect(sizes).toEqual(sent.flatMap(({ rows }) => rows.map(({ length }) => length)));
         },
       ),
       { numRuns: Math.ceil(fuzzRuns / 10) },
