@@ -5,6 +5,7 @@ import { checkSchema, conclusionSchema } from './checks.js';
 import { flawSchema } from './flaws.js';
 import { type SweepMetric, sweepMetrics } from './metrics.js';
 import { cellFaultsSchema, runFaultsSchema } from './sweep-faults.js';
+import { workSchema } from './sweep-work.js';
 
 export const sweepFileName = 'sweep.json';
 
@@ -53,6 +54,10 @@ const runSchema = z.object({
       outsideShare: z.number().optional(),
     })
     .optional(),
+  /** What the store returned. */
+  work: workSchema.optional(),
+  /** The metrics of the run, its groups and its operations, by their names in thresholds. */
+  details: z.record(z.string(), z.number()).optional(),
   /** The number of failed operations. */
   errors: index.nullable(),
   /** The run's thresholds, guarantees and other requested checks. */

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Argv, Options } from 'yargs';
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import {
+  type BenchFlags,
   dashed,
   type Flag,
   type FlagName,
@@ -12,18 +13,21 @@ import {
   groups,
   otherNameOf,
 } from './flags.js';
+import { parseDriverSpec, sideFlags } from './sides.js';
 
 interface DeclareOptions {
   /** The flags to register. Defaults to all. */
   only?: readonly FlagName[];
   /** Common flags to hide from this command's short help. */
   hidden?: readonly FlagName[];
+  /** Set if the command takes several sides, and reads `--driver` itself. */
+  hasSides?: boolean;
   /** Overrides for the default help texts. */
   help?: Partial<Record<FlagName, string>>;
 }
 
 /** Registers the flags and their aliases. */
-export function declareFlags(yargs: Argv, { only, hidden = [], help }: DeclareOptions = {}): Argv {
+export function declareFlags(yargs: Argv, { only, hidden = [], help, hasSides }: DeclareOptions = {}): Argv {
   const names = only ?? flagNames;
   let declared = only === undefined ? yargs.showHidden('help-all', 'Show help for all flags') : yargs;
   for (const name of names) {
@@ -48,7 +52,11 @@ export function declareFlags(yargs: Argv, { only, hidden = [], help }: DeclareOp
       describe: `Same as ${flagText(name)}`,
     });
   }
-  return declared.middleware((given) => settleNames(given, names), true);
+  return declared.middleware((given) => {
+    settleNames(given, hasSides ? names.filter((name) => name !== 'driver') : names);
+    if (!hasSides && names.includes('driverOption') && typeof given.driver === 'string')
+      Object.assign(given, sideFlags(given as BenchFlags, { driver: parseDriverSpec(given.driver) }));
+  }, true);
 }
 
 function yargsType(type: Flag['type']): Options {

@@ -133,6 +133,18 @@ export function differenceInterval(a: readonly number[], b: readonly number[], c
 }
 
 /**
+ * Returns Student's interval for `mean(b) - mean(a)`, which assumes equal variances. In return it is much narrower than
+ * Welch's for three samples each, and one group may have a single sample.
+ */
+export function pooledInterval(a: readonly number[], b: readonly number[], confidence: number): Interval {
+  const degrees = a.length + b.length - 2;
+  if (degrees < 1 || a.length * b.length === 0) return unbounded;
+  const variance = ((squaresOf(a) + squaresOf(b)) / degrees) * (1 / a.length + 1 / b.length);
+  const margin = studentQuantile((1 + confidence) / 2, degrees) * Math.sqrt(variance);
+  return { low: mean(b) - mean(a) - margin, high: mean(b) - mean(a) + margin };
+}
+
+/**
  * Returns the Wilson score interval for a binomial proportion. Unlike the Wald interval, it is still valid
  * when there are no events.
  */
@@ -149,9 +161,12 @@ export function mean(samples: readonly number[]): number {
 }
 
 function standardError(samples: readonly number[]): number {
+  return Math.sqrt(squaresOf(samples) / (samples.length - 1) / samples.length);
+}
+
+function squaresOf(samples: readonly number[]): number {
   const center = mean(samples);
-  const squares = samples.reduce((sum, sample) => sum + (sample - center) ** 2, 0);
-  return Math.sqrt(squares / (samples.length - 1) / samples.length);
+  return samples.reduce((sum, sample) => sum + (sample - center) ** 2, 0);
 }
 
 /** The number of steps in the numerical integration of Student's t distribution. */

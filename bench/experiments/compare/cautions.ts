@@ -2,6 +2,8 @@
 import { counted, isSupported } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import { type Metric, tooFewOperations } from '../../statistics/index.js';
+import { ownChecks } from '../series/own-checks.js';
+import { lessWork, workOf } from '../series/same-work.js';
 import type { Design, Side } from './comparison.js';
 import { settingDifferences } from './setting-differences.js';
 
@@ -32,6 +34,19 @@ export function settingCautions(a: Side, b: Side, design: Design): string[] {
     );
   if (machines.size > 1) cautions.push(`${sides} ran on different machines: ${[...machines].join(', ')}`);
   return cautions;
+}
+
+/** Warns of a baseline that is no fair standard, because it did less work or failed a check that the side passed. */
+export function baselineCautions(a: Side, b: Side): string[] {
+  const less = lessWork(b.runs.map(workOf), a.runs.map(workOf));
+  return [
+    ...(less === undefined
+      ? []
+      : [`${a.label} returned less than ${b.label}, which flatters its speed: ${less}`]),
+    ...ownChecks(b.runs, a.runs)
+      .filter(({ outcome }) => outcome === 'failed')
+      .map(({ name, reason }) => `unlike ${b.label}, ${a.label} failed ${name}: ${reason}`),
+  ];
 }
 
 /** Warns of percentiles that have fewer than ten operations above them in some run. */

@@ -1,51 +1,34 @@
 // `rkv bench compare`: compares run folders, or measures stores or configurations, and prints the conclusion.
 
-import { statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { ExitCode } from '../../../platform/exit-codes.js';
-import { parseDurationMs } from '../../../platform/numbers.js';
 import { prepareOutputFile } from '../../../platform/output-file.js';
 import { redactText } from '../../../platform/redact.js';
 import { RkvError } from '../../../platform/rkv-error.js';
-import { resolveCurrent } from '../../../results/current-run.js';
 import { declareFlags } from '../../config/declare-flags.js';
-import {
-  type FlagName,
-  flagNames,
-  flagOf,
-  flagText,
-  type RunArguments,
-  runFlags,
-} from '../../config/flags.js';
+import { runFlags } from '../../config/flags.js';
 import { writeJunit } from '../../report/files/index.js';
 import { drawComparison } from '../../run/draw-charts.js';
 import { defaultMaxTime } from '../paired/compare-in-slices.js';
 import { slicedDurationsMs } from '../paired/timetable.js';
-import { ArgumentReader } from '../read-arguments.js';
 import { runSeries } from '../series/run-series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { compareFolders } from './compare-folders.js';
+import {
+  type CompareArguments,
+  defaultConfidence,
+  isFolder,
+  readCompareLine,
+  refusedFlags,
+} from './compare-line.js';
 import type { Comparison } from './comparison.js';
 import { withAnswer } from './comparison-answer.js';
 import { classicMetrics } from './comparison-gate.js';
 import { comparisonMarkdown } from './comparison-markdown.js';
-import { planSides } from './comparison-sides.js';
 import { comparisonText } from './comparison-text.js';
-import { type MeasureSettings, methods, planComparison, wholeRunDefaults } from './measure-comparison.js';
-
-interface CompareArguments extends RunArguments {
-  sides?: string[] | undefined;
-  metric?: string[] | undefined;
-  method?: string | undefined;
-  maxTime?: string | undefined;
-  pairs?: string | undefined;
-  noisePairs?: string | undefined;
-  confidence: string;
-  tolerance?: string | undefined;
-  markdown: boolean;
-  chart?: string | undefined;
-}
+import { measureComparison } from './measure-comparison.js';
+import { planComparison, wholeRunDefaults } from './plan-comparison.js';
 
 export const compareCommand: CommandModule<object, CompareArguments> = {
   command: 'compare [sides..]',
@@ -66,7 +49,7 @@ const ownFlags = {
     ...text,
     array: true,
     describe:
-      'Metric that decides, such as p99 or put.service.mean; repeatable. Default: rate (p50 with --rate) and the CPU time of the store; rate, p50 and p99 for folders, and for files in whole runs. Errors always count',
+      'Metric that decides, such as p99 or put.service.mean; repeatable. Default: rate (p50 with --rate) and the CPU time of the store; rate, p50 and p99 for folders and files. Errors always count',
   },
   'max-time': {
     ...text,
@@ -84,30 +67,25 @@ const ownFlags = {
   },
   confidence: {
     ...text,
-    default: '0.95',
+    default: defaultConfidence,
     describe: 'Confidence level for all metrics together, from 0.5 to below 1',
   },
   markdown: { type: 'boolean', default: false, describe: 'Print Markdown for a pull request' },
   chart: { ...text, describe: 'Draw the comparison into this PNG file' },
 } as const;
 
-/** The flags of `bench run` that do not describe the load, and that a comparison follows. */
-const outputFlags: readonly FlagName[] = ['charts', 'json', 'quiet', 'strict', 'junit'];
-/** A comparison would ignore the outcome or the output of these. */
-const refusedFlags = flagNames.filter(
-  (name) =>
-    name === 'threshold' || (flagOf(name).key === null && name !== 'config' && !outputFlags.includes(name)),
-);
-
 function options(yargs: Argv): Argv {
   const own = yargs.group(Object.keys(ownFlags), 'Comparison:').options(ownFlags);
   return declareFlags(own, {
+    hasSides: true,
     hidden: refusedFlags,
     help: {
       store:
-        'Side to compare; give it at least twice, the baseline first. A kind or a path is started fresh for every pair, and takes a label and arguments: "new=./src/valkey-server --io-threads 4". A URL names a running store',
+        'Side to compare; give it at least twice, the baseline first. A kind, a path or a command with {port} is started fresh for every pair, and takes a label and arguments: "new=./src/valkey-server --io-threads 4". A URL names a running store',
+      driver:
+        'Driver of all sides. Repeat it to compare drivers, each with a label and options: "big=./lru.ts max=1000"',
       config: 'Configuration file with the load for all sides of --store',
-      duration: `How long each side is measured in each pair (default ${slicedDurationsMs.seen / 1000}s in slices, or ${slicedDurationsMs.unseen / 1000}s for remote stores)`,
+      duration: `How long each side is measured in each pair (default ${slicedDurationsMs.seen / 1000}s in slices, or ${slicedDurationsMs.unseen / 1000}s for remote stores; files keep their own)`,
       results: 'Results folder; each comparison gets a subfolder (default results)',
       charts: 'Draw comparison.png next to the runs (--no-charts turns it off)',
       json: 'Print the comparison as JSON',
@@ -128,20 +106,16 @@ function options(yargs: Argv): Argv {
       '$0 bench compare --store old=./base/valkey-server --store new=./src/valkey-server --workload ycsb-b --workers 8 --tolerance 2% --strict',
       'Gate a pull request',
     )
+    .example('$0 bench compare --store redis --driver a=./a.ts --driver b=./b.ts', 'Compare two clients')
     .example('$0 bench compare a.json b.json --metric get.p99', 'Measure two configurations')
     .example('$0 bench compare results/before results/after', 'Compare two runs, or two folders of runs');
 }
 
-async function compare(written: CompareArguments): Promise<number> {
-  const { sides = [], store = [] } = written;
-  const areUrls =
-    sides.length > 0 && store.length === 0 && sides.every((side) => /^[a-z][\w+.-]*:\/\//i.test(side));
-  const given = areUrls ? { ...written, store: sides } : written;
-  const paths = areUrls ? [] : sides;
-  const settings = readSettings(given, paths);
+async function compare(given: CompareArguments): Promise<number> {
+  const { paths, settings } = readCompareLine(given);
   if (given.chart !== undefined) prepareOutputFile('--chart', given.chart);
   const areFolders = paths.map(isFolder);
-  if (!areFolders.includes(true)) return measure(given, paths, settings);
+  if (!areFolders.includes(true)) return measure(given);
   if (areFolders.includes(false))
     throw new RkvError(
       `"${redactText(paths[areFolders.indexOf(false)]!)}" is not a folder. Pass run folders or configuration files, not both.`,
@@ -161,92 +135,22 @@ async function compare(written: CompareArguments): Promise<number> {
   return conclusion.exitCode;
 }
 
-async function measure(
-  given: CompareArguments,
-  files: readonly string[],
-  settings: MeasureSettings,
-): Promise<number> {
-  const sides = await planSides(files, given);
-  const measureIn = planComparison({ ...settings, sides, areFiles: files.length > 0 });
+async function measure(given: CompareArguments): Promise<number> {
+  const plan = await planComparison(given);
+  const needs = new SeriesNeeds(plan.sides);
   const base = given.results ?? runFlags.results.default;
-  return runSeries(
-    { kind: 'compare', given, needs: new SeriesNeeds(sides), base, name: given.name },
-    async (series) => {
-      const comparison = withAnswer(await measureIn(series));
-      const isComplete = comparison.conclusion.exitCode !== ExitCode.interrupted;
-      // Print first, so that a full disk cannot lose results that took long to measure.
-      report(comparison, given);
-      await series.save('comparison.json', comparison);
-      if (given.chart !== undefined && isComplete) await drawComparison(comparison, given.chart);
-      return { conclusion: comparison.conclusion, isComplete };
-    },
-  );
+  return runSeries({ kind: 'compare', given, needs, base, name: given.name }, async (series) => {
+    const comparison = withAnswer(await measureComparison(series, plan));
+    const isComplete = comparison.conclusion.exitCode !== ExitCode.interrupted;
+    // Print first, so that a full disk cannot lose results that took long to measure.
+    report(comparison, given);
+    await series.save('comparison.json', comparison);
+    if (given.chart !== undefined && isComplete) await drawComparison(comparison, given.chart);
+    return { conclusion: comparison.conclusion, isComplete };
+  });
 }
 
 function report(comparison: Comparison, { json, markdown }: CompareArguments): void {
   if (json) console.log(JSON.stringify(comparison, null, 2));
   else console.log(markdown ? comparisonMarkdown(comparison) : comparisonText(comparison));
-}
-
-function readSettings(given: CompareArguments, paths: readonly string[]): MeasureSettings {
-  const reader = new ArgumentReader();
-  checkSides(reader, given, paths);
-  const metrics = given.metric?.map((name) => reader.metric(name, '--metric'));
-  const count = (value: string | undefined, flag: string, min: number): number | undefined =>
-    value === undefined
-      ? undefined
-      : reader.number(value, flag, { min, max: 1000, isWhole: true, example: '10' });
-  const maxTimeMs = given.maxTime === undefined ? undefined : parseDurationMs(String(given.maxTime));
-  if (typeof maxTimeMs === 'string' || maxTimeMs === 0)
-    reader.reject('--max-time', `"${given.maxTime}" is not a duration above zero; use for example 10m`);
-  const settings = {
-    method: methods.find((method) => method === given.method),
-    // A repeated metric would count twice in the adjustment for multiple tests.
-    metrics: metrics && [...new Map(metrics.map((metric) => [metric.name, metric])).values()],
-    pairs: count(given.pairs, '--pairs', 2),
-    noisePairs: count(given.noisePairs, '--noise-pairs', 0),
-    maxTimeMs: maxTimeMs as number | undefined,
-    confidence: Number(given.confidence),
-    tolerance: given.tolerance === undefined ? undefined : reader.percentage(given.tolerance, '--tolerance'),
-    strict: given.strict === true,
-  };
-  if (settings.method !== given.method) reader.reject('--method', `"${given.method}" is not slices or runs`);
-  if (settings.method === 'slices' && (given.pairs ?? given.noisePairs) !== undefined)
-    reader.reject(
-      '--method',
-      'slices continue until they are decided; replace --pairs and --noise-pairs with --max-time',
-    );
-  if (!(settings.confidence >= 0.5 && settings.confidence < 1))
-    reader.reject(
-      '--confidence',
-      `"${given.confidence}" is not a number from 0.5 to below 1; use for example 0.95`,
-    );
-  reader.done();
-  return settings;
-}
-
-function checkSides(reader: ArgumentReader, given: CompareArguments, paths: readonly string[]): void {
-  const isGiven = (name: FlagName): boolean =>
-    given[name] !== undefined && given[name] !== flagOf(name).default;
-  if (Math.max(paths.length, given.store?.length ?? 0) < 2 && !(paths.length > 0 && isGiven('store')))
-    reader.reject(
-      'compare',
-      'expected at least two runs or configurations, for example --store old=./old/redis-server --store new=redis, or results/a results/b',
-    );
-  const areFolders = paths.some(isFolder);
-  for (const name of flagNames.filter(isGiven)) {
-    if (refusedFlags.includes(name))
-      reader.reject(flagText(name), 'applies to a single run; use rkv bench run');
-    else if (paths.length > 0 && (name === 'store' || name === 'config'))
-      reader.reject(
-        flagText(name),
-        'cannot be combined with files or folders as sides; use --store for every side',
-      );
-    else if (areFolders && ![...outputFlags, 'duration', 'results'].includes(name))
-      reader.reject(flagText(name), 'cannot change runs that were already measured; remove it');
-  }
-}
-
-function isFolder(path: string): boolean {
-  return statSync(resolveCurrent(path), { throwIfNoEntry: false })?.isDirectory() === true;
 }

@@ -4,6 +4,7 @@ import { RkvError } from '../../../platform/rkv-error.js';
 import { readRuns } from '../stored-runs.js';
 import { type CompareOptions, compareSides } from './compare-sides.js';
 import type { Comparison, Side } from './comparison.js';
+import { withDeliveries } from './comparison-gate.js';
 import { readLatencyWindows } from './latency-windows.js';
 import { withinRunsInterval } from './within-runs.js';
 
@@ -15,9 +16,13 @@ interface StoredSide extends Side {
 /** Compares every folder with the first. Rejects with an RkvError if a folder has no readable run. */
 export async function compareFolders(
   folders: readonly string[],
-  options: Pick<CompareOptions, 'metrics' | 'confidence' | 'tolerance' | 'strict'>,
+  given: Pick<CompareOptions, 'metrics' | 'confidence' | 'tolerance' | 'strict'>,
 ): Promise<Comparison> {
   const sides = withDistinctLabels(await Promise.all(folders.map(readSide)), folders);
+  const consumers = (sides[0]!.runs[0]!.deliveries ?? [])
+    .filter(({ counts }) => counts?.sent !== 0)
+    .map(({ group }) => group);
+  const options = { ...given, metrics: withDeliveries(given.metrics, consumers) };
   if (sides.some(({ runs }) => runs.length > 1)) return compareSides(sides, { ...options, design: 'groups' });
   const windows = await Promise.all(
     sides.map(({ firstFolder, runs }) => readLatencyWindows(firstFolder, runs[0]!, options.metrics)),

@@ -27,6 +27,7 @@ import {
   type MetricComparison,
   type Side,
 } from './comparison.js';
+import { type Margins, marginsOf, ownCostOf } from './own-cost.js';
 import { testDifference } from './test-difference.js';
 
 interface RatioOptions extends ComparisonRules {
@@ -80,7 +81,8 @@ export function compareRatios(a: Side, b: Side, options: RatioOptions): MetricCo
       ofPass: options.tooFew ?? flaw ?? blocker('no worse', options.tolerance ?? defaultMargin),
       ofFailure: blocker('worse', options.tolerance ?? 0),
     };
-    return { ...compared, ...judge(metric, compared, options.tolerance, flaws) };
+    const margins = marginsOf(metric, options.tolerance, ownCostOf([a.runs, b.runs]));
+    return { ...compared, ...judge(metric, compared, margins, flaws) };
   });
 }
 
@@ -136,16 +138,15 @@ function findingOf(metric: Metric, { low, high }: Interval, isSignificant: boole
 function judge(
   metric: Metric,
   { a, effect, interval, finding }: Pick<MetricComparison, 'a' | 'effect' | 'interval' | 'finding'>,
-  tolerance: number | undefined,
+  { failsAbove, passesUpTo: margin }: Margins,
   flaws: { ofPass: string | undefined; ofFailure: string | undefined },
 ): Pick<MetricComparison, 'outcome' | 'reason' | 'isExcused'> {
   const [least, most] = isHigherBetter(metric)
     ? [-interval.high, -interval.low]
     : [interval.low, interval.high];
   const change = `${formatChange(effect)} (${formatChangeInterval(interval) ?? 'no interval'})`;
-  const margin = tolerance ?? defaultMargin;
-  if (finding === 'worse' && least > (tolerance ?? 0)) {
-    const beyond = tolerance === undefined ? '' : `, beyond the tolerance of ${percent(tolerance)}`;
+  if (finding === 'worse' && least > failsAbove) {
+    const beyond = failsAbove === 0 ? '' : `, beyond the tolerance of ${percent(failsAbove)}`;
     const reason = `worse, ${change}${beyond}`;
     return flaws.ofFailure === undefined
       ? { outcome: 'failed', reason }

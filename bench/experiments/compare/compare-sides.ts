@@ -6,15 +6,21 @@ import { counted } from '../../../results/format.js';
 import { isDead, unusableReason } from '../../judge/evidence.js';
 import type { Interval, Metric } from '../../statistics/index.js';
 import { unbounded } from '../../statistics/significance.js';
-import { percentileCautions, runCautions, settingCautions } from './cautions.js';
+import { ownChecks } from '../series/own-checks.js';
+import { lessWork, workOf } from '../series/same-work.js';
+import { baselineCautions, percentileCautions, runCautions, settingCautions } from './cautions.js';
 import { compareErrors, errorCounts, isErrorJump } from './compare-errors.js';
 import { compareRatios, missingValue } from './compare-ratios.js';
 import type { Comparison, ComparisonRules, MetricComparison, Side, SideComparison } from './comparison.js';
-import { settingDifferences } from './setting-differences.js';
+import { ownCostOf } from './own-cost.js';
+import { commitDifferences, settingDifferences } from './setting-differences.js';
 import { canDetect, runsNeeded } from './test-difference.js';
+import { ungatedChecks } from './ungated-checks.js';
 
 export interface CompareOptions extends ComparisonRules {
   readonly metrics: readonly Metric[];
+  /** The gated metrics that the caller judges itself. It then also looks at what is outside the gate. */
+  readonly judgedElsewhere?: readonly Metric[];
   /** Makes an inconclusive comparison exit with 5 instead of 0. */
   readonly strict?: boolean;
   /** Says that the measurement was stopped before all planned runs were made. */
@@ -45,8 +51,12 @@ export function compareSides(sides: readonly Side[], options: CompareOptions): C
     ...sides.map((side) => evidenceCheck(side, side === baseline)),
     ...compared.flatMap(({ checks }) => checks),
   ].map((check): Check => ({ kind: 'comparison', ...check, required: true }));
+  const failed = failedLabels(compared.map(({ side }) => side));
+  if (options.judgedElsewhere === undefined)
+    checks.push(...ungatedChecks(sides, { ...options, gated: options.metrics, failed }));
   return {
     design: options.design,
+    inProcess: ownCostOf(sides.map(({ runs }) => runs)),
     confidence: options.confidence,
     tolerance: options.tolerance ?? null,
     baseline: { label: baseline.label, runs: baseline.runs.length },
@@ -54,11 +64,20 @@ export function compareSides(sides: readonly Side[], options: CompareOptions): C
     noise: [],
     cautions: [
       ...others.flatMap((side) => settingCautions(baseline, side, options.design)),
+      ...others.flatMap((side) => baselineCautions(baseline, side)),
       ...runCautions(sides),
       ...percentileCautions(sides, options.metrics),
     ],
     conclusion: conclude(others.length === 0 ? [] : checks, { allowInconclusive: !options.strict }),
   };
+}
+
+export function failedLabels(sides: readonly SideComparison[]): string[] {
+  return sides
+    .filter(({ metrics }) =>
+      metrics.some(({ outcome, isGated }) => outcome === 'failed' && isGated !== false),
+    )
+    .map(({ label }) => label);
 }
 
 /** Returns the metrics that are compared as ratios, which are all but the error rates. */
@@ -89,11 +108,18 @@ function compareTwo(
     confidence,
   } as const;
   const needed = canDetect(a.runs.length, b.runs.length, plan) ? null : runsNeeded(plan);
+  const gated = [...options.metrics, ...(options.judgedElsewhere ?? [])];
   const flaw = sideFlaw(b) ?? sideFlaw(a);
   const tooFew = needed === null ? undefined : tooFewText(needed, design);
   const withinRuns = (metric: Metric): Interval => options.withinRuns?.(sideIndex, metric) ?? unbounded;
   const rows = [
-    ...compareRatios(a, b, { ...options, metrics, flaw, tooFew, withinRuns }),
+    ...compareRatios(a, b, {
+      ...options,
+      metrics,
+      flaw: shortfallOf(a, b, gated) ?? flaw,
+      tooFew,
+      withinRuns,
+    }),
     ...errorRows(a, b, options, flaw),
   ];
   const requested = options.metrics.map(({ name }) => name);
@@ -120,11 +146,11 @@ function compareTwo(
   const side = {
     label: b.label,
     runs: b.runs.length,
-    loadDifferences: settingDifferences(a.runs, b.runs),
+    loadDifferences: [...settingDifferences(a.runs, b.runs), ...commitDifferences(a.runs, b.runs)],
     runsNeeded: design === 'single' ? null : needed,
     metrics: listed.sort((one, other) => position(one) - position(other)),
   };
-  return { side, regressions: outrightRegressions(a, b), checks };
+  return { side, regressions: outrightChecks(a, b, gated), checks };
 }
 
 /**
@@ -152,14 +178,23 @@ function errorRows(a: Side, b: Side, options: CompareOptions, flaw: string | und
   });
 }
 
-/** Finds the regressions that need no statistics. */
-function outrightRegressions(a: Side, b: Side): SideCheck[] {
+/** Returns the checks that do not depend on speed: the runs' own, and whether both sides did the same work. */
+export function outrightChecks(a: Side, b: Side, gated: readonly Metric[]): SideCheck[] {
   const failed = (reason: string): SideCheck[] => [{ name: b.label, outcome: 'failed', reason }];
   if (b.runs.length > 0 && b.runs.every(isDead))
     return failed(`every operation failed in ${counted(b.runs.length, 'run')}`);
-  const broken = ({ runs }: Side): string[] => runs.flatMap((run) => run.verification?.broken ?? []);
-  const newlyBroken = broken(b).find((guarantee) => !broken(a).includes(guarantee));
-  return newlyBroken === undefined ? [] : failed(`the store violated the guarantee ${newlyBroken}`);
+  const shortfall = shortfallOf(a, b, gated);
+  return [
+    ...ownChecks(a.runs, b.runs).map((check) => ({ ...check, name: `${check.name} of ${b.label}` })),
+    ...(shortfall === undefined ? [] : failed(shortfall)),
+  ];
+}
+
+/** Says how `b` returned less than `a`. A gate on the hit ratio leaves the misses to its tolerance. */
+export function shortfallOf(a: Side, b: Side, gated: readonly Metric[]): string | undefined {
+  const allowsMisses = gated.some(({ statistic }) => statistic === 'hit_ratio');
+  const less = lessWork(a.runs.map(workOf), b.runs.map(workOf), { allowsMisses });
+  return less && `returned less than ${a.label}, so its speed does not count: ${less}`;
 }
 
 function evidenceCheck(side: Side, isBaseline: boolean): SideCheck {

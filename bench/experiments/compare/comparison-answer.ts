@@ -30,15 +30,22 @@ function answerOf({ baseline, sides, tolerance, conclusion }: Comparison): strin
   const margin = percent(tolerance ?? defaultMargin);
   if (rows.length === 0) return undefined;
   if (conclusion.outcome === 'passed') {
-    if (sides.length > 1) return `no side is more than ${margin} worse than ${baseline.label}`;
+    const worse = conclusion.checks.filter(({ required }) => !required).map(({ name }) => name);
+    const except =
+      worse.length === 0
+        ? ''
+        : `; not gated, and worse: ${worse[0]}${worse.length > 1 ? ` and ${worse.length - 1} more` : ''}`;
+    if (sides.length > 1) return `no side is more than ${margin} worse than ${baseline.label}${except}`;
     const changes = rows.map(
       (row) => `${nounOf(row)} ${formatChange(row.effect)} (${formatChangeInterval(row.interval)})`,
     );
-    return `${sides[0]!.label} is at most ${margin} worse than ${baseline.label}: ${changes.join(', ')}`;
+    return `${sides[0]!.label} is at most ${margin} worse than ${baseline.label}: ${changes.join(', ')}${except}`;
   }
   const rowOf = ({ name }: Check): Row | undefined =>
     rows.find(({ metric, label }) => name === `${metric} of ${label}`);
-  const deciding = conclusion.checks.filter(({ outcome }) => outcome === conclusion.outcome).map(rowOf);
+  const deciding = conclusion.checks
+    .filter(({ outcome, required }) => required && outcome === conclusion.outcome)
+    .map(rowOf);
   if (conclusion.outcome === 'failed') return deciding[0] && effectText(deciding[0], baseline.label);
   if (!deciding.every((row) => row?.undecided !== undefined)) return undefined;
   const open = deciding as Row[];
@@ -49,7 +56,7 @@ function answerOf({ baseline, sides, tolerance, conclusion }: Comparison): strin
 /** Returns a text such as `new has 5.6% less throughput than old (5.2% to 6.0%)`. */
 function effectText(row: Row, baseline: string): string {
   const { label, effect, interval } = row;
-  const isAmount = ['rate', 'store_cpu_us_per_op'].includes(statisticOf(row));
+  const isAmount = ['rate', 'store_cpu_us_per_op', 'client_cpu_us_per_op'].includes(statisticOf(row));
   const [up, down] = isAmount ? ['more', 'less'] : ['higher', 'lower'];
   const size = (change: number): string => percent(Number(Math.abs(change).toFixed(5)));
   const worded = (change: number): string => `${size(change)} ${change < 0 ? down : up}`;
@@ -87,5 +94,6 @@ function nounOf(row: Row): string {
   const { name, operation, statistic } = parseMetric(row.metric) as Metric;
   if (statistic === 'rate') return operation === null ? 'throughput' : `${operation} throughput`;
   if (statistic === 'store_cpu_us_per_op') return 'CPU time per operation';
+  if (statistic === 'client_cpu_us_per_op') return 'client CPU time per operation';
   return isLatency(statistic) ? `${name} latency` : name;
 }

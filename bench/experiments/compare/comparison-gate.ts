@@ -1,29 +1,81 @@
 // Chooses the metrics that decide a comparison, and those that it only reports.
+import { isLatency } from '../../../results/metrics.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
+import { groupsOf } from '../../config/client-groups.js';
+import { deliverOperation, isConsumer } from '../../config/delivery.js';
 import { isPaced } from '../../load/dispatch-load.js';
-import { type Metric, parseMetric } from '../../statistics/index.js';
+import { type Metric, parseMetric, wholeRunMetric } from '../../statistics/index.js';
 
 export interface Gate {
   readonly gated: readonly Metric[];
   readonly reported: readonly Metric[];
 }
 
-const [rate, p50, p99, storeCpu] = ['rate', 'p50', 'p99', 'store_cpu_us_per_op'].map(
-  (name) => parseMetric(name) as Metric,
-) as [Metric, Metric, Metric, Metric];
+const rate = wholeRunMetric('rate');
+const p50 = wholeRunMetric('p50');
+const p99 = wholeRunMetric('p99');
+const storeCpu = wholeRunMetric('store_cpu_us_per_op');
+const clientCpu = wholeRunMetric('client_cpu_us_per_op');
 
-/** The default for run folders, and for configuration files in whole runs. */
+/** The default for run folders and configuration files. */
 export const classicMetrics: readonly Metric[] = [rate, p50, p99];
 
+/** What differs between the sides. */
+export type Subject = 'stores' | 'clients' | 'both';
+
 /**
- * Without `requested` metrics, the gate has those that a short comparison can decide: throughput, or p50 if the
- * load sets the pace, and the store's CPU time if it is known. The tail is too noisy for that, and is reported.
+ * Without `requested` metrics, the gate has those that a short comparison can decide: throughput, or p50 if the load
+ * sets the pace, the subject's CPU time if it is known, and the p50 of deliveries. The tail is too noisy, and is reported.
  */
 export function chooseGate(
   requested: readonly Metric[] | undefined,
-  plan: Pick<BenchPlan, 'mode' | 'operations'>,
+  plan: BenchPlan,
   isMeasured: (metric: Metric) => boolean,
+  subject: Subject = 'stores',
 ): Gate {
-  const gated = requested ?? [isPaced(plan) ? p50 : rate, ...[storeCpu].filter(isMeasured)];
-  return { gated, reported: [p50, p99].filter(({ name }) => gated.every((one) => one.name !== name)) };
+  const groups = groupsOf(plan);
+  const sending = groups.filter(({ role }) => !role.isIdle);
+  const consumers = groups
+    .filter(
+      ({ plan: { delivery } }) => isConsumer(delivery) && sending.some(({ name }) => name === delivery!.from),
+    )
+    .map(({ name }) => name);
+  const speed = sending.every((group) => isPaced(group.plan)) ? p50 : rate;
+  const cpu = [subject === 'clients' ? clientCpu : storeCpu].filter(isMeasured);
+  const gated =
+    requested === undefined
+      ? [speed, ...cpu, ...ofDeliveries(p50, consumers)]
+      : withDeliveries(requested, consumers);
+  const shown = [
+    ...withDeliveries([p50, p99], consumers),
+    ...(sending.length > 1
+      ? sending.map((group) => within(group.name, isPaced(group.plan) ? p50 : rate))
+      : []),
+    ...(subject === 'stores' ? [] : [clientCpu]),
+  ];
+  return { gated, reported: without(shown, gated) };
+}
+
+/** As in a threshold, a latency without a prefix also applies to each consuming group. */
+export function withDeliveries(metrics: readonly Metric[], consumers: readonly string[]): Metric[] {
+  return [
+    ...metrics,
+    ...without(
+      metrics.flatMap((metric) => ofDeliveries(metric, consumers)),
+      metrics,
+    ),
+  ];
+}
+
+function ofDeliveries(metric: Metric, consumers: readonly string[]): Metric[] {
+  if (metric.name !== metric.statistic || !isLatency(metric.statistic)) return [];
+  return consumers.map((group) => within(`${group}.${deliverOperation}`, metric));
+}
+
+function within(scope: string, { name }: Metric): Metric {
+  return parseMetric(`${scope}.${name}`) as Metric;
+}
+
+function without(metrics: readonly Metric[], others: readonly Metric[]): Metric[] {
+  return metrics.filter(({ name }) => others.every((other) => other.name !== name));
 }

@@ -4,10 +4,10 @@ import type { Comparison } from './comparison.js';
 import {
   checksToExplain,
   comparisonRow,
+  headlineNotes,
   methodNotes,
   runsText,
   unmetChecks,
-  warningsOf,
 } from './comparison-text.js';
 
 export function comparisonMarkdown(comparison: Comparison): string {
@@ -34,10 +34,11 @@ export function comparisonMarkdown(comparison: Comparison): string {
   ]);
   const remarks = [
     ...unmetChecks(checksToExplain(comparison)),
-    ...warningsOf(comparison).map((warning) => `warning: ${warning}`),
+    ...comparison.cautions.map((warning) => `warning: ${warning}`),
   ];
   return [
     `**${markdownText(conclusion.headline)}**`,
+    ...headlineNotes(comparison).map(markdownText),
     ...tables,
     ...(remarks.length === 0 ? [] : [remarks.map((remark) => `- ${markdownText(remark)}`).join('\n')]),
     methodNotes(comparison).map(markdownText).join(' '),

@@ -1,8 +1,22 @@
-// Plans the sides that a comparison measures, from configuration files or from `--store`.
+// Plans the sides that a comparison measures, from configuration files or from `--store` and `--driver`.
 import { basename, extname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { BenchPlan } from '../../config/bench-plan.js';
-import type { RunArguments } from '../../config/flags.js';
+import { groupsOf } from '../../config/client-groups.js';
+import { parseStoreSpec } from '../../config/plan-store.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import {
+  areClients,
+  clientDefaults,
+  fairDefaults,
+  type SideSpec,
+  sideFlags,
+  sidesOf,
+} from '../../config/sides.js';
+import { mayBeInProcess } from '../../load/in-process.js';
 import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import type { CompareLine } from './compare-line.js';
+import type { Subject } from './comparison-gate.js';
 
 export interface PlannedSide extends PreparedRun {
   readonly label: string;
@@ -10,39 +24,62 @@ export interface PlannedSide extends PreparedRun {
   readonly folderName: string;
   /** False if the plan has the default duration of `bench run`, which a comparison may shorten. */
   readonly hasOwnDuration: boolean;
+  readonly isClient: boolean;
 }
 
 /** A comparison has subfolders of these names besides those of its sides. */
 export const ownFolders = { noise: 'noise', abandoned: 'abandoned-slices' } as const;
 
-/** Plans one side for each file or, without files, for each `--store`. The other flags apply to all sides. */
-export async function planSides(files: readonly string[], given: RunArguments): Promise<PlannedSide[]> {
+/** Plans one side for each file or, without files, for each `--store` and `--driver`. The other flags apply to all sides. */
+export async function planSides(
+  files: readonly string[],
+  { driver, ...shared }: CompareLine,
+): Promise<{ sides: PlannedSide[]; subject: Subject }> {
+  const stores = (shared.store ?? []).map((spec) => ({ spec, label: parseStoreSpec(spec).label }));
+  const specs = sidesOf(stores, driver);
   const sources =
     files.length > 0
-      ? files.map((config) => ({ config, flags: given }))
-      : (given.store ?? []).map((store) => ({ config: given.config, flags: { ...given, store: [store] } }));
-  const sides = await Promise.all(
-    sources.map(async ({ config, flags }) => {
-      const run = await prepareRun(config, flags, { raw: false });
-      // A default below all other layers shows whether any of them sets the duration.
-      const isOwn = async (): Promise<boolean> =>
-        (await prepareRun(config, flags, { duration: '61s' })).plan.durationMs === run.plan.durationMs;
-      return { ...run, hasOwnDuration: hasOtherEnd(run.plan) || (await isOwn()) };
-    }),
-  );
-  const labels = files.length > 0 ? sideLabels(files) : unique(sides.map(({ plan }) => plan.store!.label));
+      ? files.map((config) => ({ config, spec: specs[0]! }))
+      : specs.map((spec) => ({ config: shared.config, spec }));
+  const prepareAll = (base: BenchConfigInput): Promise<PreparedRun[]> =>
+    Promise.all(
+      sources.map(({ config, spec }) => prepareRun(config, sideFlags(shared, spec), { raw: false, ...base })),
+    );
+  const usual = await prepareAll({});
+  const subject = subjectOf(usual, specs);
+  const isClient = subject === 'clients';
+  const runs =
+    subject === 'stores' ? usual : await prepareAll({ ...fairDefaults, ...(isClient && clientDefaults) });
+  const labels = files.length > 0 ? sideLabels(files) : unique(specs.map(({ label }) => label!));
   const folderNames =
     files.length > 0 ? labels : unique(labels.map((label) => label.replace(/[^\w.-]+|^\./g, '-')));
-  return sides.map((side, index) => ({ ...side, label: labels[index]!, folderName: folderNames[index]! }));
+  const sides = runs.map((run, index) => ({
+    ...run,
+    label: labels[index]!,
+    folderName: folderNames[index]!,
+    hasOwnDuration: run.given.has('duration') || hasOtherEnd(run.plan),
+    isClient,
+  }));
+  return { sides, subject };
+}
+
+function subjectOf(runs: readonly PreparedRun[], specs: readonly SideSpec[]): Subject {
+  if (runs.every(({ plan, found }) => mayBeInProcess(plan, found.driver))) return 'stores';
+  if (areClients(specs)) return 'clients';
+  return runs.every(({ found }) => isDeepStrictEqual(found.reference, runs[0]!.found.reference))
+    ? 'stores'
+    : 'both';
 }
 
 /** Returns true if something other than a duration decides how long the run has to be. */
-function hasOtherEnd({ faults, operationsMax, mode, groups = [] }: BenchPlan): boolean {
-  if (groups.some(({ startMs, durationMs }) => (startMs ?? durationMs) !== undefined)) return true;
-  if (faults.length > 0 || Number.isFinite(operationsMax)) return true;
-  if (mode.kind === 'max') return mode.rampUpMs !== undefined;
-  const { spans, repeats } = mode.schedule.profile;
-  return !repeats || spans.some(({ kind }) => kind !== 'hold') || spans.length > 1;
+function hasOtherEnd(plan: BenchPlan): boolean {
+  if (plan.faults.length > 0 || Number.isFinite(plan.operationsMax)) return true;
+  if (plan.loads.some(({ startMs, durationMs }) => (startMs ?? durationMs) !== undefined)) return true;
+  return groupsOf(plan).some(({ plan: { mode } }) => {
+    if (mode.kind === 'max') return mode.rampUpMs !== undefined;
+    const { spans, repeats } = mode.schedule.profile;
+    return !repeats || spans.some(({ kind }) => kind !== 'hold') || spans.length > 1;
+  });
 }
 
 /** Derives unique labels from file names: the extension is dropped, and duplicates are numbered. */

@@ -6,7 +6,7 @@ import { coloursFor } from '../../../results/text/colours.js';
 import { formatDurationMs } from '../../../results/text/formats.js';
 import { headlineLine } from '../../report/terminal/check-lines.js';
 import { plainText, textTable } from '../../report/terminal/text-table.js';
-import { formatMetric, type Metric, parseMetric } from '../../statistics/index.js';
+import { formatMetric, type Metric, parseMetric, wholeRunMetric } from '../../statistics/index.js';
 import {
   type Comparison,
   defaultMargin,
@@ -14,6 +14,7 @@ import {
   type NoiseFloor,
   type SideComparison,
 } from './comparison.js';
+import { marginsOf } from './own-cost.js';
 
 const pc = coloursFor(process.stdout);
 const outcomeColours = { passed: pc.green, failed: pc.red, inconclusive: pc.yellow } as const;
@@ -29,10 +30,11 @@ export function comparisonText(comparison: Comparison): string {
     lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${plainText(line)}`), ''];
   return [
     headlineLine(conclusion),
+    ...headlineNotes(comparison).map((note) => `  ${plainText(note)}`),
     '',
     ...sides.flatMap((side) => sideLines(side, comparison)),
     ...section('Checks that did not pass:', unmetChecks(checksToExplain(comparison))),
-    ...section(pc.yellow('Warnings:'), warningsOf(comparison)),
+    ...section(pc.yellow('Warnings:'), comparison.cautions),
     ...methodNotes(comparison).map((note) => plainText(note)),
   ].join('\n');
 }
@@ -92,13 +94,14 @@ export function comparisonRow(one: MetricComparison, { runsNeeded }: SideCompari
 
 /** In slices, the headline and the table already say everything about an effect that is too large or too uncertain. */
 export function checksToExplain({ sides, slices, conclusion }: Comparison): readonly Check[] {
-  if (slices === undefined) return conclusion.checks;
+  const required = conclusion.checks.filter((check) => check.required);
+  if (slices === undefined) return required;
   const shown = sides
     .flatMap(({ metrics }) => metrics)
     .filter(
       ({ metric, outcome, undecided }) => !metric.endsWith('errors') && (outcome === 'failed' || undecided),
     );
-  return conclusion.checks.filter((check) => !shown.some(({ reason }) => reason === check.reason));
+  return required.filter((check) => !shown.some(({ reason }) => reason === check.reason));
 }
 
 /** Lists the failed and inconclusive checks. Checks with the same reason share a line. */
@@ -111,20 +114,23 @@ export function unmetChecks(checks: readonly Check[]): string[] {
   );
 }
 
-/** Returns the cautions, and points out metrics that would have failed if they were gated. */
-export function warningsOf({ sides, cautions }: Comparison): string[] {
-  const ungated = sides.flatMap(({ label, metrics }) =>
-    metrics
-      .filter(({ isGated, outcome }) => isGated === false && outcome === 'failed')
-      .map(
-        ({ metric }) =>
-          `${metric} of ${label} is worse, but does not decide; to gate on it, add --metric ${metric}`,
-      ),
+/** Returns the lines right under the headline: what it does not cover, and how much of it is rkv's own cost. */
+export function headlineNotes(comparison: Comparison): string[] {
+  const ungated = comparison.conclusion.checks.filter(({ required }) => !required);
+  return [...ungated.map(({ name, reason }) => `${name} is ${reason}`), ...ownCostNotes(comparison)];
+}
+
+function ownCostNotes({ inProcess, baseline, sides, tolerance }: Comparison): string[] {
+  if (inProcess === undefined) return [];
+  const nanoseconds = (ns: number): string => `${Math.round(ns).toLocaleString('en-US')} ns`;
+  const times = [baseline, ...sides].flatMap(({ label }, side) =>
+    Number.isFinite(inProcess.totalNs[side]) ? `${label} ${nanoseconds(inProcess.totalNs[side]!)}` : [],
   );
-  const isPassed = sides.every(({ metrics }) =>
-    metrics.every((row) => row.isGated === false || row.outcome !== 'failed'),
-  );
-  return [...(isPassed ? ungated : []), ...cautions];
+  const part = inProcess.ownNs === null ? 'was not measured' : `is about ${nanoseconds(inProcess.ownNs)}`;
+  const { passesUpTo } = marginsOf(wholeRunMetric('rate'), tolerance ?? undefined, inProcess);
+  return [
+    `Mean time per operation: ${times.join(', ')}. rkv's own part ${part}, so ${percent(tolerance ?? defaultMargin)} in the store counts as ${percent(passesUpTo)} in the table.`,
+  ];
 }
 
 /**
@@ -148,7 +154,7 @@ export function methodNotes(comparison: Comparison): string[] {
           'The result holds for these running processes. Two processes of the same program can differ by a few percent.',
         ]
       : []),
-    ...(slices?.seesProcesses === false
+    ...(slices?.seesProcesses === false && slices.longPairs > 0 && comparison.inProcess === undefined
       ? [
           `rkv could not see the stores' processes, so work that they defer for more than ${formatDurationMs(slices.longSliceMs)} may be missed.`,
         ]

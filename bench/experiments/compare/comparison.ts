@@ -95,10 +95,19 @@ interface SliceFacts {
   readonly seesProcesses: boolean;
 }
 
+export interface OwnCost {
+  /** A load thread's mean time per operation for each side, including rkv's part. */
+  readonly totalNs: readonly number[];
+  /** Null if the runs were too short to measure it. */
+  readonly ownNs: number | null;
+}
+
 export interface Comparison {
   readonly design: Design;
   /** Set if the runs of each pair took turns in slices. */
   readonly slices?: SliceFacts;
+  /** Set if the baseline is an in-process store. */
+  readonly inProcess?: OwnCost | undefined;
   /** Why rkv chose whole runs instead of slices. */
   readonly wholeRunsReason?: string | undefined;
   /** The probability of no false positive among all metrics of a side, such as 0.95. */

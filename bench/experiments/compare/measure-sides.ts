@@ -1,7 +1,10 @@
 // Measures several configurations on this machine: first the baseline against itself to estimate noise, then all of them
 // interleaved. Each run is an ordinary run with its own folder, so the folders can be compared again later.
 import { join } from 'node:path';
+import { RkvError } from '../../../platform/rkv-error.js';
 import type { Results } from '../../../results/schema.js';
+import { unusableReason } from '../../judge/evidence.js';
+import { plainText } from '../../report/terminal/text-table.js';
 import { turns } from '../interleave.js';
 import { progressText } from '../series/progress-text.js';
 import type { Series, SeriesRun } from '../series/series.js';
@@ -18,10 +21,7 @@ interface MeasureOptions {
 }
 
 /** Returns the runs of each side. After an interruption, it returns only the rounds that every side completed. */
-export async function measureSides(
-  series: Series,
-  options: MeasureOptions,
-): Promise<{ sides: Side[]; interrupted: boolean }> {
+export async function measureSides(series: Series, options: MeasureOptions): Promise<Side[]> {
   const { sides, rounds, noisePairs } = options;
   const noise: Results[] = [];
   const measured = sides.map((): Results[] => []);
@@ -30,9 +30,17 @@ export async function measureSides(
     ...turns(sides.length, rounds).map((side) => ({ side, isNoise: false })),
   ];
   for (const [index, { side, isNoise }] of order.entries()) {
-    const { label, plan, found } = sides[side]!;
+    const { label, plan } = sides[side]!;
     const testDir = isNoise ? join(series.folder, ownFolders.noise) : plan.testDir;
-    const outcome = await series.run({ label, plan: { ...plan, testDir }, found });
+    const outcome = await series
+      .run({ ...sides[side]!, plan: { ...plan, testDir } })
+      .catch((error: unknown) => {
+        // A store that crashed refuses the next run, and the crash is the result.
+        const hasCrashed = unusableReason(measured[side]!) !== undefined;
+        if (!(error instanceof RkvError && side > 0 && hasCrashed)) throw error;
+        series.note(`${label}: ${plainText(error.message)}`);
+        return undefined;
+      });
     if (outcome === undefined) break;
     const name = isNoise ? `noise of ${label}` : label;
     series.note(`${`${index + 1}`.padStart(3)}/${order.length}  ${name}: ${progressText(outcome.results)}`);
@@ -40,8 +48,5 @@ export async function measureSides(
     if (isNoise && noise.length === noisePairs * 2) options.onNoise(noise);
   }
   const complete = Math.min(...measured.map((runs) => runs.length));
-  return {
-    sides: sides.map(({ label }, side) => ({ label, runs: measured[side]!.slice(0, complete) })),
-    interrupted: complete < rounds,
-  };
+  return sides.map(({ label }, side) => ({ label, runs: measured[side]!.slice(0, complete) }));
 }

@@ -52,6 +52,12 @@ export function settingDifferences(a: readonly Results[], b: readonly Results[])
   ];
 }
 
+/** A commit is no setting, so it never counts as something that could confound a comparison. */
+export function commitDifferences(a: readonly Results[], b: readonly Results[]): string[] {
+  const value = ({ versions }: Results) => versions.commit?.replace(/^(\w{7})\w+/, '$1') ?? 'none';
+  return [describeDifference({ name: 'commit', value }, a, b) ?? []].flat();
+}
+
 function configSettings(runs: readonly Results[], { isHashed }: { isHashed: boolean }): Setting[] {
   return recordedSettings.flatMap(([field, { compared, hashed }]) => {
     if (compared === 'no' || (hashed !== undefined) !== isHashed) return [];

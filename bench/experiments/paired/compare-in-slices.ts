@@ -4,11 +4,12 @@ import { unusableReason } from '../../judge/evidence.js';
 import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { formatMetric, type Metric } from '../../statistics/index.js';
 import { pairsMin } from '../../statistics/paired/decide-effect.js';
+import { outrightChecks } from '../compare/compare-sides.js';
 import type { Comparison } from '../compare/comparison.js';
 import type { Gate } from '../compare/comparison-gate.js';
 import type { Series, SeriesRun } from '../series/series.js';
 import { type PairedEffect, sliceValue } from './estimate-effect.js';
-import { biasText, effectsOf, judgeSlices, type SliceRules } from './judge-slices.js';
+import { biasText, effectsOf, judgeSlices, type SliceRules, sidesIn } from './judge-slices.js';
 import { measurePair, type Pair } from './measure-pair.js';
 
 interface SliceRequest extends Omit<SliceRules, keyof Gate> {
@@ -56,7 +57,7 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
       pairs.push(pair);
       const effects = effectsOf(pairs, rules().gated, rules());
       series.note(progressLine(pairs, labels, effects));
-      next = nextStep(pairs, labels, effects);
+      next = nextStep(pairs, labels, effects, rules().gated);
       const endMs = ((performance.now() - startedMs) * (pairs.length + 1)) / pairs.length;
       const isLate = endMs > (maxTimeMs ?? defaultMaxTime.ms);
       if (
@@ -71,7 +72,10 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
   }
   const seconds = (performance.now() - startedMs) / 1000;
   return {
-    comparison: judgeSlices({ labels, pairs, seconds, interrupted: next.kind === 'interrupted' }, rules()),
+    comparison: judgeSlices(
+      { labels, pairs, seconds, interrupted: next.kind === 'interrupted' && !series.isOutOfTime },
+      rules(),
+    ),
     unsuitable: next.kind === 'unsuitable' ? next.reason : undefined,
   };
 }
@@ -85,10 +89,11 @@ function nextStep(
   pairs: readonly Pair[],
   labels: readonly string[],
   effects: readonly PairedEffect[],
+  gated: readonly Metric[],
 ): NextStep {
+  const sides = sidesIn({ labels, pairs });
   // More pairs cannot make up for a run in which a store did not work.
-  if (labels.some((_, side) => unusableReason(pairs.map(({ runs }) => runs[side]!.results)) !== undefined))
-    return { kind: 'stop' };
+  if (sides.some(({ runs }) => unusableReason(runs) !== undefined)) return { kind: 'stop' };
   if (pairs.length < pairsMin) {
     const isSeen = pairs[0]!.runs.every(({ outsideShare }) => outsideShare !== undefined);
     return { kind: 'measure', hasLongSlice: !isSeen || (pairs.length + 1) % longSliceEvery.first === 0 };
@@ -97,6 +102,8 @@ function nextStep(
     effects.filter(({ decision }) => decision.state === state);
   // A side is decided by its first failure.
   const failed = new Set(having('failed').map(({ side }) => side));
+  for (const [index, side] of sides.entries())
+    if (outrightChecks(sides[0]!, side, gated).some(({ outcome }) => outcome === 'failed')) failed.add(index);
   const left = (some: readonly PairedEffect[]) => some.filter(({ side }) => !failed.has(side));
   const [biased] = left(having('biased'));
   const open = left([...having('open'), ...having('suspect')]);

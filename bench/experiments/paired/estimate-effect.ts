@@ -4,7 +4,8 @@ import type { Results } from '../../../results/schema.js';
 import { type Interval, isHigherBetter, type Metric, mean, metricValue } from '../../statistics/index.js';
 import { sequenceP } from '../../statistics/paired/confidence-sequence.js';
 import { type Decision, type DecisionRules, decideEffect } from '../../statistics/paired/decide-effect.js';
-import { defaultMargin } from '../compare/comparison.js';
+import { pairedSamples, type SlicedValue } from '../../statistics/paired/deferred-work.js';
+import { type Margins, marginsOf, ownCostOf } from '../compare/own-cost.js';
 import type { Pair } from './measure-pair.js';
 import type { SlicedRun } from './sliced-side.js';
 
@@ -24,6 +25,7 @@ export interface PairedEffect extends EffectRequest {
   /** The interval of b / a - 1, and its p-value. Both stay valid if they are computed after every pair. */
   readonly interval: Interval;
   readonly pValue: number;
+  readonly margins: Margins;
   readonly rules: DecisionRules;
   readonly decision: Decision;
   /** The change in long slices, if the metric is checked against them. */
@@ -41,30 +43,31 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
   const [a, b] = ([0, 1] as const).map((at) =>
     Math.exp(mean(known.map((both) => Math.log(sliceValue(both[at], metric))))),
   ) as [number, number];
-  const regressions = known.map(
-    ([base, own]) => sign * Math.log(sliceValue(own, metric) / sliceValue(base, metric)),
+  const sliced = (run: SlicedRun): SlicedValue => ({
+    short: sliceValue(run, metric),
+    long: valueIn(run.long, metric),
+    outsideShare: run.outsideShare,
+  });
+  const samples = pairedSamples(
+    known.map(([base, side]) => [sliced(base), sliced(side)]),
+    sign,
   );
   const long = known.map(
     ([base, own]) => sign * Math.log(valueIn(own.long, metric) / valueIn(base.long, metric)),
   );
-  const outside = known.map(
-    ([base, own]) => Math.log1p(own.outsideShare ?? Number.NaN) - Math.log1p(base.outsideShare ?? Number.NaN),
-  );
   // Deferred work can only hide from a metric of speed. CPU time is counted between the slices too.
   const isSpeed = metric.statistic === 'rate' || isLatency(metric.statistic);
-  const biases = isSpeed && {
-    byLength: long.map((value, at) => value - regressions[at]!).filter(Number.isFinite),
-    outside: outside.every(Number.isFinite) ? outside : undefined,
-  };
+  const cost = ownCostOf(([0, 1] as const).map((at) => known.map((both) => both[at].results)));
+  const margins = marginsOf(metric, tolerance, cost);
   const limit = (share: number): number => sign * Math.log(Math.max(Number.MIN_VALUE, 1 + sign * share));
   const rules = {
-    failsAbove: limit(tolerance ?? 0),
-    passesUpTo: limit(tolerance ?? defaultMargin),
+    failsAbove: limit(margins.failsAbove),
+    passesUpTo: limit(margins.passesUpTo),
     confidence,
     // Percentiles are recorded in steps of 1 µs or 0.1%, whichever is larger.
     resolution: metric.statistic.startsWith('p') ? Math.max(0.001, 0.001 / a) : 0,
   };
-  const decision = decideEffect({ regressions, ...biases }, rules);
+  const decision = decideEffect(isSpeed ? samples : { regressions: samples.regressions }, rules);
   const [low, high] = [decision.interval.low, decision.interval.high]
     .map((end) => (Number.isFinite(end) ? Math.expm1(sign * end) : sign * end))
     .sort((one, other) => one - other) as [number, number];
@@ -76,6 +79,7 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
     b,
     interval: { low, high },
     pValue: sequenceP(decision.summary),
+    margins,
     rules,
     decision,
     longEffect,

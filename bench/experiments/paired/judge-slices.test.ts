@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Results } from '../../../results/schema.js';
 import { flaw, slowedDown } from '../../judge/flaw.js';
+import { wholeRunMetric } from '../../statistics/metric.js';
 import { Xoshiro128 } from '../../statistics/random/index.js';
 import { withAnswer } from '../compare/comparison-answer.js';
-import { chooseGate } from '../compare/comparison-gate.js';
 import { comparisonMarkdown } from '../compare/comparison-markdown.js';
 import { normal, type RunShape, syntheticRun } from '../compare/testing/synthetic-runs.js';
 import { judgeSlices } from './judge-slices.js';
@@ -31,10 +31,13 @@ function judge({ side = {}, longRate, outsideShare = 0, noise = 0.002, count = 8
     sliceMs: 20,
     longSliceMs: 1000,
   }));
-  const gate = chooseGate(undefined, { mode: { kind: 'max', thinkTime: null }, operations: [] }, () => false);
+  const gate = { gated: [wholeRunMetric('rate')], reported: [wholeRunMetric('p99')] };
   const measured = { labels: ['old', 'new'], pairs, seconds: 5 * count, interrupted: false };
   return withAnswer(judgeSlices(measured, { ...gate, confidence: 0.95, tolerance: 0.02, strict: true }));
 }
+
+/** A thread's time for one operation of the first side. */
+const threadNs = 1e6 * syntheticRun().config.threads;
 
 const saturated = flaw('generator-saturated', {
   problem: 'a load thread was busy',
@@ -64,6 +67,25 @@ test.each<[string, Scenario, number, RegExp]>([
   ],
   ['behind a saturated generator', { changes: generatorBound }, 5, /a load thread was busy/],
   ['failing some operations', { side: { failed: 5000 } }, 4, /the error rate rose/],
+  [
+    'missing most reads',
+    { side: { missing: 90_000 } },
+    4,
+    /^FAILED: new: returned less than old.* 90% of its reads/,
+  ],
+  ['1.5% slower', { side: { rate: 985 }, noise: 0.0005 }, 0, /^PASSED/],
+  [
+    '1.5% slower, where half of the time is spent in rkv',
+    { side: { rate: 985 }, noise: 0.0005, changes: { inProcess: { ownNsPerOp: 0.5 * threadNs } } },
+    4,
+    /less throughput/,
+  ],
+  [
+    'equal, where nearly all of the time is spent in rkv',
+    { changes: { inProcess: { ownNsPerOp: 0.99 * threadNs } } },
+    5,
+    /^INCONCLUSIVE/,
+  ],
   ['dead', { side: { ok: 0, failed: 100 }, count: 1 }, 4, /every operation failed/],
 ])('a side that is %s', (_, scenario, exitCode, headline) => {
   expect(judge(scenario).conclusion).toMatchObject({ exitCode, headline: expect.stringMatching(headline) });
@@ -74,5 +96,5 @@ test('a worse tail does not decide by default, and is pointed out', () => {
   expect(comparison.conclusion.exitCode).toBe(0);
   const markdown = comparisonMarkdown(comparison);
   expect(markdown).toMatch(/^\| p99 .*\+100%.* not gated \|$/m);
-  expect(markdown).toContain('add --metric p99');
+  expect(markdown.split('\n\n')[1]).toMatch(/^p99 of new .* use --metric p99 --metric rate$/);
 });

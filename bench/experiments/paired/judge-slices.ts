@@ -8,7 +8,7 @@ import { type ComparisonClaim, comparisonBlocker, unusableReason } from '../../j
 import { isHigherBetter, type Metric } from '../../statistics/index.js';
 import { pairsMin, pairsToDecide } from '../../statistics/paired/decide-effect.js';
 import { missingValue } from '../compare/compare-ratios.js';
-import { compareSides, ratioMetrics } from '../compare/compare-sides.js';
+import { compareSides, failedLabels, ratioMetrics, shortfallOf } from '../compare/compare-sides.js';
 import {
   type Comparison,
   defaultMargin,
@@ -17,6 +17,7 @@ import {
   type Side,
 } from '../compare/comparison.js';
 import type { Gate } from '../compare/comparison-gate.js';
+import { ungatedChecks } from '../compare/ungated-checks.js';
 import { estimateEffect, type PairedEffect } from './estimate-effect.js';
 import type { Pair } from './measure-pair.js';
 
@@ -52,18 +53,22 @@ export function effectsOf(
 }
 
 export function judgeSlices(measured: MeasuredSlices, rules: SliceRules): Comparison {
-  const { labels, pairs, interrupted } = measured;
-  const sides = labels.map(
-    (label, side): Side => ({ label, runs: pairs.map(({ runs }) => runs[side]!.results) }),
-  );
+  const { pairs, interrupted } = measured;
+  const sides = sidesIn(measured);
   const errors = rules.gated.filter(({ statistic }) => statistic === 'errors');
-  const rest = compareSides(sides, { ...rules, metrics: errors, design: 'pairs', interrupted });
+  const rest = compareSides(sides, {
+    ...rules,
+    metrics: errors,
+    judgedElsewhere: rules.gated,
+    design: 'pairs',
+    interrupted,
+  });
   const effects = effectsOf(pairs, [...rules.gated, ...rules.reported], rules);
   const rows = rest.sides.map((_, index) =>
     effects
       .filter(({ side }) => side === index + 1)
       .map((effect) => ({
-        ...rowOf(effect, [sides[0]!, sides[index + 1]!], measured),
+        ...rowOf(effect, [sides[0]!, sides[index + 1]!], measured, rules.gated),
         ...(!rules.gated.includes(effect.metric) && { isGated: false as const }),
       })),
   );
@@ -81,16 +86,24 @@ export function judgeSlices(measured: MeasuredSlices, rules: SliceRules): Compar
       };
     }),
   );
+  const compared = rest.sides.map((side, index) => ({
+    ...side,
+    runsNeeded: null,
+    metrics: [...rows[index]!, ...side.metrics],
+  }));
+  const ungated = ungatedChecks(sides, { ...rules, design: 'pairs', failed: failedLabels(compared) });
   return {
     ...rest,
     ...(pairs.length > 0 && { slices: factsOf(measured) }),
-    sides: rest.sides.map((side, index) => ({
-      ...side,
-      runsNeeded: null,
-      metrics: [...rows[index]!, ...side.metrics],
-    })),
-    conclusion: conclude([...rest.conclusion.checks, ...checks], { allowInconclusive: !rules.strict }),
+    sides: compared,
+    conclusion: conclude([...rest.conclusion.checks, ...checks, ...ungated], {
+      allowInconclusive: !rules.strict,
+    }),
   };
+}
+
+export function sidesIn({ labels, pairs }: Pick<MeasuredSlices, 'labels' | 'pairs'>): Side[] {
+  return labels.map((label, side) => ({ label, runs: pairs.map(({ runs }) => runs[side]!.results) }));
 }
 
 function factsOf({ pairs, seconds }: MeasuredSlices): NonNullable<Comparison['slices']> {
@@ -100,7 +113,9 @@ function factsOf({ pairs, seconds }: MeasuredSlices): NonNullable<Comparison['sl
     sliceMs: pairs.map(({ sliceMs }) => sliceMs).sort((a, b) => a - b)[pairs.length >> 1]!,
     longSliceMs: long[0] ?? 0,
     longPairs: long.length,
-    areFresh: pairs[0]!.runs.every(({ results }) => results.store?.started === true),
+    areFresh: pairs[0]!.runs.every(
+      ({ results }) => results.store?.started === true || results.inProcess !== undefined,
+    ),
     seesProcesses: pairs.every(({ runs }) => runs.every(({ outsideShare }) => outsideShare !== undefined)),
   };
 }
@@ -109,6 +124,7 @@ function rowOf(
   found: PairedEffect,
   [base, side]: readonly [Side, Side],
   measured: MeasuredSlices,
+  gated: readonly Metric[],
 ): MetricComparison {
   const { metric, a, b, interval, pValue, decision, tolerance, longEffect } = found;
   const blocker = (is: ComparisonClaim['is'], allowed: number): string | undefined =>
@@ -117,16 +133,16 @@ function rowOf(
       is,
       sizes: { baseline: a, candidate: b, tolerance: allowed },
     });
-  const unusable = unusableReason(side.runs) ?? unusableReason(base.runs);
+  const unusable = shortfallOf(base, side, gated) ?? unusableReason(side.runs) ?? unusableReason(base.runs);
   const seen = findingOf(found);
   const finding = seen === 'better' && (unusable ?? blocker('better', 0)) !== undefined ? 'unknown' : seen;
   const bound = finding === 'no difference seen' ? Math.max(-interval.low, interval.high) : null;
   const effect = b / a - 1;
   const row = { metric: metric.name, a, b, effect, interval, pValue, finding, bound, longEffect };
   const change = `${formatChange(effect)} (${formatChangeInterval(interval) ?? 'no interval'})`;
-  const margin = percent(tolerance ?? defaultMargin);
+  const margin = percent(found.margins.passesUpTo);
   if (decision.state === 'failed') {
-    const reason = `worse, ${change}${tolerance === undefined ? '' : `, beyond the tolerance of ${margin}`}`;
+    const reason = `worse, ${change}${tolerance === undefined ? '' : `, beyond the tolerance of ${percent(found.margins.failsAbove)}`}`;
     const excuse = blocker('worse', tolerance ?? 0);
     if (excuse === undefined) return { ...row, outcome: 'failed', reason };
     return { ...row, outcome: 'inconclusive', reason: `${reason}, but ${excuse}`, isExcused: true };
@@ -147,10 +163,13 @@ function findingOf({ metric, interval: { low, high }, decision }: PairedEffect):
   return low > 0 === isHigherBetter(metric) ? 'better' : 'worse';
 }
 
-function outlookOf({ metric, decision, rules, interval }: PairedEffect, { pairs, seconds }: MeasuredSlices) {
+function outlookOf(
+  { metric, decision, rules, interval, margins }: PairedEffect,
+  { pairs, seconds }: MeasuredSlices,
+) {
   const hasEnough = decision.summary.count >= pairsMin;
   const needed = hasEnough ? pairsToDecide(decision.summary, rules) : pairsMin;
-  const ruledOut = isHigherBetter(metric) ? -interval.low : interval.high;
+  const ruledOut = (isHigherBetter(metric) ? -interval.low : interval.high) / margins.storeShare;
   return {
     tolerancePassed: hasEnough && Number.isFinite(ruledOut) ? ruledOut : null,
     secondsNeeded: needed === undefined ? null : (needed * seconds) / pairs.length,

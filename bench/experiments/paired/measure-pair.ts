@@ -1,8 +1,10 @@
-// Measures one pair: a fresh run of every side, with all stores up at once and the same load threads taking
-// turns between them. There may be more than two sides. Each run is an ordinary one, so it announces its
+// Measures one pair: a fresh run of every side, with all stores up at once and their loads taking
+// turns. There may be more than two sides. Each run is an ordinary one, so it announces its
 // writes, preloads, judges itself and cleans up as usual.
 import { freemem } from 'node:os';
-import type { SharedThreads } from '../../load/paired/shared-threads.js';
+import { threadsOf } from '../../config/client-groups.js';
+import { mayBeInProcess } from '../../load/in-process.js';
+import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { SlicedLoad, type Turn } from '../../load/paired/sliced-load.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import { formatMetric } from '../../statistics/index.js';
@@ -10,7 +12,7 @@ import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
 import type { Pinning } from '../../stores/pin-cores.js';
 import type { Series, SeriesRun } from '../series/series.js';
 import { allCpus, pinStores } from './pin-pair.js';
-import { sameServerReason } from './slice-obstacle.js';
+import { needsOwnThreads, sameServerReason } from './slice-obstacle.js';
 import { type SlicedRun, SlicedSide } from './sliced-side.js';
 import { chooseSliceMs, slicedPlan, sliceEnds, sliceMsMin, watchedGroups } from './timetable.js';
 
@@ -34,11 +36,12 @@ export interface Pair {
   readonly longSliceMs: number | undefined;
 }
 
-export type PairOutcome =
-  | ({ readonly kind: 'measured' } & Pair)
+type PairOutcome = ({ readonly kind: 'measured' } & Pair) | NoPair;
+type Alternation = { readonly kind: 'measured'; readonly sliceMs: number } | NoPair;
+
+export type NoPair =
   /** `reason` completes the sentence "rkv uses whole runs, because ...". */
-  | { readonly kind: 'unsuitable'; readonly reason: string }
-  | { readonly kind: 'interrupted' };
+  { readonly kind: 'unsuitable'; readonly reason: string } | { readonly kind: 'interrupted' };
 
 /** The next store starts only if this many times the memory of the largest so far is available. */
 const memoryFactor = 1.25;
@@ -46,19 +49,19 @@ const memoryFactor = 1.25;
 /** Rejects with the error of a run, after all runs have cleaned up. */
 export async function measurePair(options: PairOptions): Promise<PairOutcome> {
   const pair = new RunningPair(options);
-  let sliced: number | string | undefined;
+  let sliced: Alternation = { kind: 'interrupted' };
   try {
     sliced = await pair.measure();
   } finally {
-    pair.end(typeof sliced === 'number');
+    pair.end(sliced.kind === 'measured');
     await pair.settled();
   }
+  if (sliced.kind === 'unsuitable') return sliced;
   const runs = await pair.runs();
-  if (typeof sliced === 'string') return { kind: 'unsuitable', reason: sliced };
-  if (sliced === undefined || runs === undefined) return { kind: 'interrupted' };
+  if (sliced.kind === 'interrupted' || runs === undefined) return { kind: 'interrupted' };
   if (runs.some(({ results }) => results.run.end === 'all-workers-stopped'))
     return { kind: 'unsuitable', reason: 'the keys run out before the duration ends' };
-  return { kind: 'measured', runs, sliceMs: sliced, longSliceMs: pair.longSliceMs };
+  return { ...sliced, runs, longSliceMs: pair.longSliceMs };
 }
 
 class RunningPair {
@@ -66,6 +69,8 @@ class RunningPair {
   readonly #options: PairOptions;
   readonly #planned: readonly SeriesRun[];
   readonly #sides: readonly SlicedSide[];
+  /** Empty if the sides share their threads. New ones in every pair keep one side's luck with the compiler from lasting. */
+  readonly #ownThreads: readonly SharedThreads[];
   readonly #outcomes = new Map<SlicedSide, Promise<RunOutcome | undefined>>();
   readonly #cancel = new AbortController();
   readonly #random: Xoshiro128;
@@ -80,26 +85,41 @@ class RunningPair {
     this.longSliceMs = hasLongSlice ? durationMs / 2 : undefined;
     const longFromMs = warmUpMs + durationMs - (this.longSliceMs ?? 0);
     this.#longFromMs = longFromMs;
+    this.#ownThreads = sides.some(needsOwnThreads)
+      ? sides.map(
+          ({ plan, found }) =>
+            new SharedThreads(mayBeInProcess(plan, found.driver) ? 'one store' : 'one side'),
+        )
+      : [];
     this.#sides = this.#planned.map(
-      ({ plan }) => new SlicedSide({ plan, shared, sides: sides.length, longFromMs }),
+      ({ plan, isClient = false }, at) =>
+        new SlicedSide({
+          plan,
+          isClient,
+          shared: this.#ownThreads[at] ?? shared,
+          sides: sides.length,
+          longFromMs,
+        }),
     );
     this.#random = new Xoshiro128([randomSeed[0], randomSeed[1], randomSeed[2] + index]);
   }
 
-  /** Resolves with the slice length, with the reason against slices, or with undefined if a run ended early. */
-  async measure(): Promise<number | string | undefined> {
+  /** A run that ends early counts as an interruption here, and `runs` then has its error. */
+  async measure(): Promise<Alternation> {
     const sides = this.#sides;
     // The stores start one after the other, so that their preloads do not compete.
     for (const turn of sides.keys()) {
       const neededBytes = memoryFactor * Math.max(...sides.map((side) => side.startedBytes));
       if (neededBytes > (process.availableMemory?.() ?? freemem()))
-        return 'the stores do not fit in memory together';
-      if (!(await this.#unlessEnded(this.#start((turn + this.#options.index) % sides.length))))
-        return undefined;
+        return { kind: 'unsuitable', reason: 'the stores do not fit in memory together' };
+      const index = (turn + this.#options.index) % sides.length;
+      if (!(await this.#unlessEnded(this.#start(index))) || sides[index]!.load.hasEnded)
+        return turn === 0 ? { kind: 'interrupted' } : this.#afterFailedStart();
     }
     const pids = sides.flatMap((side) => side.pids);
-    if (new Set(pids).size < pids.length) return sameServerReason;
-    if (!(await this.#unlessEnded(Promise.all(sides.map(({ load }) => load.begin()))))) return undefined;
+    if (new Set(pids).size < pids.length) return { kind: 'unsuitable', reason: sameServerReason };
+    if (!(await this.#unlessEnded(Promise.all(sides.map(({ load }) => load.begin())))))
+      return { kind: 'interrupted' };
     return this.#alternate();
   }
 
@@ -111,6 +131,7 @@ class RunningPair {
 
   async settled(): Promise<void> {
     await Promise.allSettled(this.#outcomes.values());
+    await Promise.all(this.#ownThreads.map((threads) => threads.close()));
   }
 
   /** Resolves with undefined unless every side has a complete run. */
@@ -120,6 +141,14 @@ class RunningPair {
     return this.#sides.map((side, index) => side.conclude(outcomes[index]!));
   }
 
+  /** A custom driver may hold a lock or a port that a second instance cannot have. Whole runs report any other error. */
+  #afterFailedStart(): NoPair {
+    const { series, index, isForced } = this.#options;
+    if (series.signal.aborted || index > 0 || isForced || this.#ownThreads.length === 0)
+      return { kind: 'interrupted' };
+    return { kind: 'unsuitable', reason: 'one side did not start while another was open' };
+  }
+
   #start(index: number): Promise<void> {
     const { series } = this.#options;
     const side = this.#sides[index]!;
@@ -127,7 +156,7 @@ class RunningPair {
       signal: AbortSignal.any([series.signal, this.#cancel.signal]),
       slices: {
         host: side.load.host,
-        unmeasuredHost: this.#options.shared.unmeasuredHost,
+        unmeasuredHost: (this.#ownThreads[index] ?? this.#options.shared).unmeasuredHost,
         onStore: (store) => side.findProcesses(store),
       },
     });
@@ -143,7 +172,7 @@ class RunningPair {
     return Promise.race([step.then(() => true), ...ended]);
   }
 
-  async #alternate(): Promise<number | string> {
+  async #alternate(): Promise<Alternation> {
     const sides = this.#sides;
     const { warmUpMs, durationMs, reportIntervalMs } = this.#planned[0]!.plan;
     for (const side of sides) side.mark('from');
@@ -153,7 +182,10 @@ class RunningPair {
     const mayRefuse = this.#options.index === 0 && this.#options.isForced !== true;
     const sliceMs = chooseSliceMs(reportIntervalMs, latencyMs) ?? (mayRefuse ? undefined : reportIntervalMs);
     if (sliceMs === undefined)
-      return `a latency of ${formatMetric(latencyMs, 'p50')} is too high for slices of this --duration`;
+      return {
+        kind: 'unsuitable',
+        reason: `a latency of ${formatMetric(latencyMs, 'p50')} is too high for slices of this --duration`,
+      };
     this.#pin();
     for (const side of sides) side.mark('from');
     for (const rounds of watchedGroups(
@@ -166,13 +198,14 @@ class RunningPair {
     for (const side of sides) side.mark('short');
     await SlicedLoad.run(this.#rounds([warmUpMs + durationMs]).flat());
     for (const side of sides) side.mark('all');
-    return sliceMs;
+    return { kind: 'measured', sliceMs };
   }
 
   #pin(): void {
     const stores = this.#sides.map((side) => side.warmStore);
-    this.#pinning = pinStores(stores, this.#planned[0]!.plan.threads);
-    if (this.#pinning !== undefined) this.#options.shared.pin(this.#pinning.generator);
+    this.#pinning = pinStores(stores, threadsOf(this.#planned[0]!.plan));
+    if (this.#pinning === undefined) return;
+    for (const threads of [this.#options.shared, ...this.#ownThreads]) threads.pin(this.#pinning.generator);
   }
 
   /** Measures what each store does during the slices of the others. */

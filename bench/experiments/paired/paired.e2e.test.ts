@@ -131,34 +131,67 @@ test.skipIf(redisMissing)('writes are announced, and Ctrl-C cleans up both store
   }),
 );
 
-test('a driver with promises takes turns too', () =>
+test('each side has its own instance of a custom driver, and they take turns', () =>
   withFolder(async (folder) => {
-    // The module is shared by both sides, so it can count the operations that overlap with the other side's.
-    const driver = `const pending = {};
-      export default { name: 'own', operations: ['get'], open: (id, { endpoints: [{ port }] }) => ({
-        async run() {
-          const overlaps = pending[3 - port] > 0;
-          pending[port] = (pending[port] ?? 0) + 1;
-          await new Promise((resolve) => setTimeout(resolve, 1));
-          pending[port]--;
-          return overlaps ? { kind: 'failed', code: 'overlap' } : { kind: 'ok' };
-        } }) };`;
+    const { seen, sides } = await startWitnesses();
+    // If the sides shared this module, both would use the first one's server.
+    const driver = `import { once } from 'node:events';
+      import { connect } from 'node:net';
+      let port;
+      export default { name: 'own', operations: ['get'], open(id, { endpoints }) {
+        port ??= endpoints[0].port;
+        const socket = connect(port, '127.0.0.1');
+        return { close: () => socket.destroy(), async run() {
+          socket.write(${JSON.stringify('*2\r\n$3\r\nGET\r\n$1\r\nk\r\n')});
+          await once(socket, 'data');
+          return { kind: 'ok' };
+        } };
+      } };`;
     writeFileSync(join(folder, 'own.mjs'), driver);
-    for (const port of [1, 2])
-      writeFileSync(
-        join(folder, `${port}.json`),
-        JSON.stringify({ driver: './own.mjs', endpoints: [`127.0.0.1:${port}`] }),
-      );
-    const { code, stderr } = await runRkv(
-      [...compare, '1.json', '2.json', '--operations', 'get=1', ...onePair],
+    const load = ['--driver', './own.mjs', '--operations', 'get=1'];
+    const { code, stderr } = await runRkv([...compare, ...sides, ...load, ...onePair], folder);
+    expect(code, stderr).toBe(5);
+    expect(seen.overlaps).toBe(0);
+    expect(seen.switches).toBeGreaterThan(3);
+    const [{ total, run }] = runsOf(folder, 'new') as [Results];
+    expect(total.ok + run.outside!.ok).toBe(seen.keys[1]!.length);
+  }));
+
+test('in-process stores keep their preloads apart, and one that holds fewer keys fails', () =>
+  withFolder(async (folder) => {
+    const driver = `const keys = new Set();
+      export default { name: 'set', operations: ['get', 'put'], open: (id, { settings }) => ({
+        run(operation, drawKey) {
+          const key = String(drawKey());
+          if (operation === 'put' && keys.size < settings.max) keys.add(key);
+          return { kind: operation === 'put' || keys.has(key) ? 'ok' : 'missing' };
+        } }) };`;
+    writeFileSync(join(folder, 'set.mjs'), driver);
+    const sides = ['--driver', 'all=./set.mjs max=100', '--driver', 'half=./set.mjs max=50'];
+    const load = ['--operations', 'get=1', '--key-generator', 'uniform_int:100', '--preload'];
+    const { code, stdout, stderr } = await runRkv([...compare, ...sides, ...load, ...onePair], folder);
+    expect(code, stderr).toBe(4);
+    expect(stdout).toMatch(/half: returned less than all.* missed [45]\d% of its reads, against 0%/);
+  }));
+
+test('the groups of a side share its slices', () =>
+  withFolder(async (folder) => {
+    const { seen, sides } = await startWitnesses();
+    const groups = { web: { rate: 200 }, batch: { workers: 2 } };
+    writeFileSync(
+      join(folder, 'load.json'),
+      JSON.stringify({ operations: { get: 1 }, busyPoll: false, groups }),
+    );
+    const { code, stdout, stderr } = await runRkv(
+      [...compare, ...sides, '--config', 'load.json', ...onePair],
       folder,
     );
     expect(code, stderr).toBe(5);
-    for (const side of ['1', '2']) {
-      const [{ total, run }] = runsOf(folder, side) as [Results];
-      expect({ failed: total.failed, end: run.end }).toEqual({ failed: 0, end: 'completed' });
-      expect(total.ok).toBeGreaterThan(8);
-    }
+    expect(seen.overlaps).toBe(0);
+    const metrics = (JSON.parse(stdout) as Comparison).sides[0]!.metrics.map(({ metric }) => metric);
+    expect(metrics).toEqual(expect.arrayContaining(['web.p50', 'batch.rate']));
+    const [{ total, run }] = runsOf(folder, 'new') as [Results];
+    expect(total.ok + run.outside!.ok).toBe(seen.keys[1]!.length);
   }));
 
 test('a side whose keys run out in a slice does not leave the other one waiting', () =>

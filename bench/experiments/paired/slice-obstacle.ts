@@ -1,12 +1,12 @@
 // Decides from the plans whether sides can be measured in slices, and says why not.
 import { isDeepStrictEqual } from 'node:util';
 import type { BenchPlan } from '../../config/bench-plan.js';
-import type { PreparedRun } from '../../run/prepare-run.js';
+import { type ClientGroup, groupsOf } from '../../config/client-groups.js';
+import { mayBeInProcess } from '../../load/in-process.js';
 import { isConstant } from '../../workload/schedule/index.js';
+import type { SeriesRun } from '../series/series.js';
 import { loopbackAddress } from './listening-processes.js';
 import { sliceMsMin, windowsPerRun } from './timetable.js';
-
-type Run = Pick<PreparedRun, 'plan' | 'found'>;
 
 export interface SliceObstacle {
   /** Completes the sentence "rkv uses whole runs, because ...". */
@@ -15,13 +15,25 @@ export interface SliceObstacle {
   readonly canBeOverruled: boolean;
 }
 
-type Rule = readonly [reason: string, applies: (run: Run) => boolean];
+type Rule = readonly [reason: string, applies: (run: SeriesRun) => boolean];
 
 const durationMsMin = 4 * windowsPerRun * sliceMsMin;
 
+function inAnyGroup(applies: (group: ClientGroup) => boolean): Rule[1] {
+  return ({ plan }) => groupsOf(plan).some(applies);
+}
+
 const impossible: readonly Rule[] = [
   ['the load has faults', ({ plan }) => plan.faults.length > 0],
-  ['the load has client groups', ({ plan }) => plan.groups !== undefined],
+  ['messages would arrive between their slices', inAnyGroup(({ plan }) => plan.delivery !== undefined)],
+  [
+    'a group has its own start or duration',
+    ({ plan }) => plan.loads.some((load) => (load.startMs ?? load.durationMs) !== undefined),
+  ],
+  [
+    'a group is idle or reconnects',
+    inAnyGroup(({ role }) => role.isIdle || role.reconnectAfter !== undefined),
+  ],
   ['the load is a trace', ({ plan }) => plan.trace !== undefined],
   ['agents generate the load', ({ plan }) => plan.agents !== undefined],
   ['the load is verified or recorded', ({ plan }) => plan.verify !== undefined || plan.record || plan.raw],
@@ -33,8 +45,9 @@ const impossible: readonly Rule[] = [
   [`the duration is under ${durationMsMin} ms`, ({ plan }) => plan.durationMs < durationMsMin],
   [
     'the load changes over time',
-    ({ plan: { mode } }) =>
+    inAnyGroup(({ plan: { mode } }) =>
       mode.kind === 'max' ? (mode.rampUpMs ?? 0) > 0 : !isConstant(mode.schedule.profile),
+    ),
   ],
   ['the keys continue from run to run', ({ plan }) => plan.sequentialIntStateDir !== undefined],
   ['the driver is an object, which needs the main thread', ({ found }) => 'object' in found.reference],
@@ -42,36 +55,42 @@ const impossible: readonly Rule[] = [
 
 const doubtful: readonly Rule[] = [
   ['the bundled cluster needs a long warm-up after each start', ({ plan }) => plan.cluster !== undefined],
-  [
-    'the store runs inside the load threads',
-    ({ plan, found }) =>
-      'name' in found.reference && plan.endpoints.length === 0 && found.driver.logsIn !== true,
-  ],
-  [
-    'a custom driver may share its state between sides in one thread',
-    ({ found }) => 'path' in found.reference,
-  ],
 ];
+
+/** A custom driver can have state of its own, and so has a store inside the process. */
+export function needsOwnThreads({ plan, found }: SeriesRun): boolean {
+  return 'path' in found.reference || mayBeInProcess(plan, found.driver);
+}
+
+/** Says why slices would change the sides' own numbers, although they would change all of them alike. */
+export function uninterruptedReason(runs: readonly SeriesRun[]): string | undefined {
+  if (runs.some(({ plan }) => plan.thresholds.length > 0)) return 'thresholds need an uninterrupted load';
+  const hasTtl = runs.some(inAnyGroup(({ plan }) => plan.ttlMs !== undefined));
+  return hasTtl ? 'keys would also expire between their slices' : undefined;
+}
 
 export const sameServerReason = 'two sides are on the same server';
 
-export function sliceObstacle(runs: readonly Run[]): SliceObstacle | undefined {
+export function sliceObstacle(runs: readonly SeriesRun[]): SliceObstacle | undefined {
   const plans = runs.map(({ plan }) => plan);
   const broken = (rules: readonly Rule[]) => rules.find(([, applies]) => runs.some(applies))?.[0];
   const differ = (pick: (plan: BenchPlan) => unknown): boolean =>
     plans.some((plan) => !isDeepStrictEqual(pick(plan), pick(plans[0]!)));
   const reason =
     broken(impossible) ??
-    (shareServer(plans) ? sameServerReason : undefined) ??
+    (shareServer(plans) && !runs[0]?.isClient ? sameServerReason : undefined) ??
     (differ(({ durationMs, warmUpMs }) => [durationMs, warmUpMs])
       ? 'the sides have different durations'
       : undefined);
   if (reason !== undefined) return { reason, canBeOverruled: false };
-  const doubt = broken(doubtful) ?? (differ(loadOf) ? 'the sides have different loads' : undefined);
+  const doubt =
+    broken(doubtful) ??
+    (sharePath(plans) ? 'two sides open the same path' : undefined) ??
+    (differ((plan) => groupsOf(plan).map(loadOf)) ? 'the sides have different loads' : undefined);
   return doubt === undefined ? undefined : { reason: doubt, canBeOverruled: true };
 }
 
-function loadOf(plan: BenchPlan): unknown {
+function loadOf({ plan }: ClientGroup): unknown {
   const { mode, concurrentWorkers, threads, order, keyGenerator, valueGenerator, randomSeed, ttlMs } = plan;
   // Each store may need a command of its own for the same operation.
   const operations = plan.operations.map(({ command: _, ...operation }) => operation);
@@ -89,14 +108,23 @@ function loadOf(plan: BenchPlan): unknown {
 }
 
 function shareServer(plans: readonly BenchPlan[]): boolean {
-  const addresses = plans.flatMap(({ store, endpoints }) =>
-    store?.launch === undefined
+  const addresses = plans.flatMap((plan) =>
+    plan.store?.launch === undefined
       ? [
           ...new Set(
-            endpoints.map(({ host, port }) => `${loopbackAddress(host) ?? host.toLowerCase()} ${port}`),
+            groupsOf(plan)
+              .flatMap((group) => group.plan.endpoints)
+              .map(({ host, port }) => `${loopbackAddress(host) ?? host.toLowerCase()} ${port}`),
           ),
         ]
       : [],
   );
   return new Set(addresses).size < addresses.length;
+}
+
+function sharePath(plans: readonly BenchPlan[]): boolean {
+  const paths = plans.flatMap(({ driverOptions: { path }, endpoints }) =>
+    endpoints.length === 0 && path ? [path] : [],
+  );
+  return new Set(paths).size < paths.length;
 }

@@ -1,11 +1,12 @@
 // One side of one pair: its load, and what it did in short slices, in its long slice and between its slices.
 import type { Results } from '../../../results/schema.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
+import { threadsOf } from '../../config/client-groups.js';
 import type { WindowReport } from '../../load/load-plan.js';
 import type { SharedThreads } from '../../load/paired/shared-threads.js';
 import { SlicedLoad } from '../../load/paired/sliced-load.js';
 import type { RunOutcome } from '../../run/measured-run.js';
-import { RunTotals } from '../../run/run-totals.js';
+import { PhaseTotals } from '../../run/phase-totals.js';
 import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
 import { ServerUsage } from '../../stores/probes/process-usage.js';
 import type { StartedStore } from '../../stores/started-store.js';
@@ -25,6 +26,8 @@ interface SlicedSideOptions {
   plan: BenchPlan;
   shared: SharedThreads;
   sides: number;
+  /** Set if the sides differ only in their drivers. A running store then serves all of them. */
+  isClient: boolean;
   /** When the long slice begins. It is the end of the run if there is none. */
   longFromMs: number;
 }
@@ -49,13 +52,19 @@ export class SlicedSide {
     this.#options = options;
     this.#short = new Phase(plan);
     this.#long = new Phase(plan);
-    this.load = new SlicedLoad({ shared, sides, threads: plan.threads, onWindow: (one) => this.#add(one) });
+    this.load = new SlicedLoad({
+      shared,
+      sides,
+      threads: threadsOf(plan),
+      onWindow: (thread, window) => this.#add(thread, window),
+    });
   }
 
   /** `store` is undefined unless rkv started it. */
   findProcesses(store: StartedStore | undefined): void {
     this.#store = store;
-    this.#pids = store?.pids() ?? listeningProcesses(this.#options.plan.endpoints);
+    this.#pids =
+      store?.pids() ?? (this.#options.isClient ? [] : listeningProcesses(this.#options.plan.endpoints));
   }
 
   get pids(): readonly number[] {
@@ -115,11 +124,11 @@ export class SlicedSide {
     return this.#usage.read(this.#pids)?.cpuUs ?? 0;
   }
 
-  #add(window: WindowReport): void {
+  #add(thread: number, window: WindowReport): void {
     const { plan, longFromMs } = this.#options;
     if (window.fromMs >= plan.warmUpMs) {
       const hasLong = longFromMs < plan.warmUpMs + plan.durationMs;
-      (hasLong && window.fromMs >= longFromMs ? this.#long : this.#short).add(window);
+      (hasLong && window.fromMs >= longFromMs ? this.#long : this.#short).add(thread, window);
       return;
     }
     for (const { latencies, service } of window.outside?.operations ?? [])
@@ -129,31 +138,33 @@ export class SlicedSide {
 
 /** The totals of some of a run's windows. */
 class Phase {
-  readonly #plan: BenchPlan;
-  readonly #totals: RunTotals;
-  #seconds = 0;
+  readonly #totals: PhaseTotals;
+  #clientCpuUs = 0;
 
   constructor(plan: BenchPlan) {
-    this.#plan = plan;
-    const names = plan.operations.map(({ name }) => name);
-    this.#totals = new RunTotals(names, plan.mode.kind === 'rate' || plan.retries.max > 0);
+    this.#totals = new PhaseTotals(plan);
   }
 
-  add(window: WindowReport): void {
-    this.#totals.add(window);
-    this.#seconds += (window.toMs - window.fromMs) / 1000 / this.#plan.threads;
+  add(thread: number, window: WindowReport): void {
+    this.#totals.add(thread, window);
+    const { processUs = 0, waitedUs = 0 } = window.thread.sliceCpu ?? {};
+    // Every thread reads the CPU time of the whole process, in the same slices.
+    this.#clientCpuUs += (thread === 0 ? processUs : 0) - waitedUs;
   }
 
   /** Returns undefined if no operation succeeded. Of the store's totals, only `cpuUs` is known for a phase. */
   resultsOf(results: Results, cpuUs: number | undefined): Results | undefined {
     if (this.#totals.ok === 0) return undefined;
-    const measuredSeconds = this.#seconds;
+    const phase = this.#totals.resultsOf(results);
     const unnamed = { label: '', product: null, version: null, settings: {}, started: false, pinning: null };
     return {
-      ...results,
-      ...this.#totals.statistics({ measuredSeconds, timeoutMs: this.#plan.timeoutMs, unstarted: 0 }),
-      run: { ...results.run, measuredSeconds },
-      store: { ...unnamed, ...results.store, totals: { seconds: measuredSeconds, ...(cpuUs && { cpuUs }) } },
+      ...phase,
+      generator: { ...results.generator, cpuUsPerOp: this.#clientCpuUs / this.#totals.ok },
+      store: {
+        ...unnamed,
+        ...results.store,
+        totals: { seconds: phase.run.measuredSeconds, ...(cpuUs && { cpuUs }) },
+      },
     };
   }
 }

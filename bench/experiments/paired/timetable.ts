@@ -2,6 +2,8 @@
 // long slice that takes the second half. All slices end on a fixed grid, so the sides stay in step, and every
 // phase consists of whole report windows.
 import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
+import { mayBeInProcess } from '../../load/in-process.js';
+import type { SeriesRun } from '../series/series.js';
 import { listeningProcesses } from './listening-processes.js';
 
 /**
@@ -21,10 +23,12 @@ const latenciesPerSlice = { wanted: 25, min: 5 };
  */
 const watchedEveryMs = 125;
 
-export function defaultDurationMs(plans: readonly BenchPlan[]): number {
+export function defaultDurationMs(runs: readonly SeriesRun[]): number {
   const isSeen = (plan: BenchPlan): boolean =>
     startsStore(plan) ? process.platform === 'linux' : listeningProcesses(plan.endpoints).length > 0;
-  return plans.every(isSeen) ? slicedDurationsMs.seen : slicedDurationsMs.unseen;
+  return runs.every(({ plan, found }) => mayBeInProcess(plan, found.driver) || isSeen(plan))
+    ? slicedDurationsMs.seen
+    : slicedDurationsMs.unseen;
 }
 
 /** Adapts a plan to slices. Its duration stays the same, apart from rounding. */

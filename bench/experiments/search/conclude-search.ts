@@ -18,7 +18,7 @@ export function concludeSearch(search: FinishedSearch, strict: boolean): Conclus
     const { folder } = trials.find((trial) => trial.broken?.includes(name))!;
     return { kind: 'guarantee', name, outcome: 'failed', reason: `violated in ${folder}`, required: true };
   });
-  const checks = [...guarantees, sloCheck(search)];
+  const checks = [...guarantees, sloCheck(search), ...caveatChecks(trials)];
   if (end.kind === 'generator-bound' && end.holds !== undefined)
     checks.push({
       kind: 'verdict',
@@ -28,6 +28,17 @@ export function concludeSearch(search: FinishedSearch, strict: boolean): Conclus
       required: strict,
     });
   return conclude(checks);
+}
+
+/** A cache may evict, and an overloaded store may stall, so these checks are not required. */
+function caveatChecks(trials: readonly Trial[]): Check[] {
+  return [true, false].flatMap((passed) => {
+    const trial = trials.findLast((one) => one.caveat !== undefined && one.passed === passed);
+    if (trial === undefined) return [];
+    const name = passed ? 'the check for complete replies' : 'availability';
+    const reason = `at ${formatMetric(trial.rate, 'rate')}, ${trial.caveat}`;
+    return { kind: 'slo', name, outcome: 'failed', reason, required: false };
+  });
 }
 
 export function interruptedSearch(slo: readonly string[]): Conclusion {

@@ -9,8 +9,10 @@ import { limits } from '../../judge/limits.js';
 import { flawsOf } from '../../judge/run-flaws.js';
 import { checkThreshold, parseThreshold, type Threshold, thresholdBlockers } from '../../judge/threshold.js';
 import { unitOf, wholeRunMetric } from '../../statistics/index.js';
+import { breakdownOf } from '../series/own-checks.js';
 import { servedShareMin } from './next-step.js';
 import type { Trial } from './trial.js';
+import { shortfallOf } from './trial-shortfall.js';
 
 export function trialOf(rate: number, results: Results, folder: string, group?: string): Trial {
   const { total, schedule } = results.groups?.find(({ name }) => name === group) ?? results;
@@ -42,13 +44,18 @@ export function trialOf(rate: number, results: Results, folder: string, group?: 
   const outcome = combineOutcomes(['passed', ...outcomes]);
   const generatorBound = outcome === 'inconclusive' && excuses.some(({ cause }) => cause === 'generator');
   const latencies = total.inclusiveTimeMs ?? total.responseTimeMs;
-  const broken = results.verification?.broken ?? [];
+  const broken = unmet
+    .filter((check) => check.kind === 'guarantee' && check.outcome === 'failed')
+    .map(({ name }) => name);
+  // An overloaded store may return less, but the trial has then failed anyway.
+  const caveat = breakdownOf(results) ?? (outcome === 'passed' ? shortfallOf(results) : undefined);
   return {
     rate,
     achieved: total.opsPerSecond,
     passed: outcome === 'passed',
     outcome,
     ...(broken.length > 0 && { broken }),
+    ...(caveat !== undefined && { caveat }),
     reasons,
     p50Ms: latencies?.p50 ?? null,
     p99Ms: latencies?.p99 ?? null,

@@ -19,6 +19,7 @@ const savedSearchSchema = z.object({
       levels: chartedTrial.shape.levels.unwrap().default([]),
       reasons: z.array(z.string()),
       broken: z.array(z.string()).optional(),
+      caveat: z.string().optional(),
       generatorBusy: z.boolean().optional(),
       workersBusy: z.boolean().default(false),
       folder: z.string(),

@@ -2,6 +2,7 @@
 
 import { coloursFor } from '../../../results/text/colours.js';
 import { headlineLine } from '../../report/terminal/check-lines.js';
+import { plainText } from '../../report/terminal/text-table.js';
 import { formatMetric } from '../../statistics/index.js';
 import type { ConcludedSearch } from './run-search.js';
 import { isCounted, type Trial } from './trial.js';
@@ -12,6 +13,9 @@ export function searchText(report: ConcludedSearch): string {
   const { slo, trials, end, capacity, confidence } = report;
   const lines = [
     headlineLine(report.conclusion),
+    ...report.conclusion.checks
+      .filter(({ kind, required }) => kind === 'slo' && !required)
+      .map(({ reason }) => `  ${plainText(reason)}`),
     '',
     'offered        served         p50        p99        trials passed',
     ...curve(trials),

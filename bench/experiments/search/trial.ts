@@ -12,9 +12,11 @@ export interface Trial {
   /** Missing in searches saved by version 0.1. An inconclusive trial counts as not passed. */
   readonly outcome?: CheckOutcome;
   /**
-   * Guarantees of `--verify` that were violated. A violation fails the search even if a lower rate passes.
+   * Guarantees of `--verify` or of a delivery that were violated. A violation fails the search even if a lower rate passes.
    */
   readonly broken?: readonly string[];
+  /** Says that the store stopped working, or met the SLO while it returned less than it was given. */
+  readonly caveat?: string;
   /** Why the trial did not pass. */
   readonly reasons: readonly string[];
   /** Response times in milliseconds; null when nothing succeeded. */

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { groupPlans } from '../../config/client-groups.js';
 import { resourcesOfPlan } from '../../load/generator-resources.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
 
@@ -27,7 +28,7 @@ export function measuredFiles({ plan, found }: Pick<PreparedRun, 'plan' | 'found
   if (plan.cluster !== undefined) files.set('the build of the bundled server', bundledServer);
   if ('path' in found.reference) add('driver', relative('.', found.reference.path));
   if (plan.trace !== undefined) add('trace', plan.trace.file);
-  for (const generator of resourcesOfPlan(plan)) {
+  for (const generator of groupPlans(plan).flatMap(resourcesOfPlan)) {
     for (const file of generator.files) add('file', file);
     for (const { path } of generator.functions) add('generator', path);
   }

@@ -8,12 +8,15 @@ import type { RunOutcome } from '../../run/measured-run.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
 import { type RunInSlices, runBench } from '../../run/run-bench.js';
 import { OverwritePause } from '../../run/store-data/overwrite-pause.js';
+import { withoutBusyFlaw } from './busy-client.js';
 import { measuredFiles } from './measured-files.js';
 import { type SubjectRecord, subjectFileName } from './subject-record.js';
 
 export interface SeriesRun extends Pick<PreparedRun, 'plan' | 'found'> {
   /** Names the store or side in messages. */
   readonly label?: string;
+  /** Set if the sides differ only in their drivers. */
+  readonly isClient?: boolean;
 }
 
 interface SeriesParts {
@@ -39,22 +42,38 @@ interface RunChoices {
   readonly note?: (line: string) => void;
 }
 
+const timerMsMax = 2 ** 31 - 1;
+
 /** A series in progress. A command uses it to make runs and to save their analysis. */
 export class Series {
   readonly folder: string;
-  /** Aborted by Ctrl-C, or by the live page's Stop button. */
+  /** Aborted by Ctrl-C, by the live page's Stop button, or when the time is up. */
   readonly signal: AbortSignal;
   /** Prints a progress message, unless `--quiet` is set. */
   readonly note: (line: string) => void;
   readonly pause = OverwritePause.inTerminal();
   readonly #parts: SeriesParts;
+  readonly #deadline = new AbortController();
   readonly #announced = new Set<string>();
 
   constructor(parts: SeriesParts) {
     this.#parts = parts;
     this.folder = parts.folder;
-    this.signal = parts.signal;
+    this.signal = AbortSignal.any([parts.signal, this.#deadline.signal]);
     this.note = parts.note;
+  }
+
+  /** Sets a deadline, which stops the run in progress in any of its phases. */
+  stopIn(ms: number): void {
+    setTimeout(() => this.#deadline.abort(), Math.min(ms, timerMsMax)).unref();
+  }
+
+  get isInterrupted(): boolean {
+    return this.#parts.signal.aborted;
+  }
+
+  get isOutOfTime(): boolean {
+    return this.#deadline.signal.aborted && !this.isInterrupted;
   }
 
   /** Makes one run. Resolves with undefined after an interruption, because the run is then incomplete. */
@@ -66,7 +85,8 @@ export class Series {
   /** Like `run`, but resolves with what an interrupted run has measured. */
   async runOrPart(run: SeriesRun, choices: RunChoices = {}): Promise<RunOutcome | undefined> {
     const { plan, found } = run;
-    const { signal, subject, watch, isVerbose, warn } = this.#parts;
+    const { signal } = this;
+    const { subject, watch, isVerbose, warn } = this.#parts;
     if (signal.aborted) return undefined;
     await this.checkUnchanged(run);
     const outcome = await runBench({
@@ -85,7 +105,7 @@ export class Series {
     if (outcome === undefined) return undefined;
     subject.checkRun(plan, outcome.results, warn);
     if (isVerbose) this.note(`${renderReport(outcome.results, outcome.folder, { verbose: true })}\n`);
-    return outcome;
+    return run.isClient ? { ...outcome, results: withoutBusyFlaw(outcome.results) } : outcome;
   }
 
   /** Rejects with a SubjectChangedError if the run's program, driver or input changed during the series. */

@@ -51,7 +51,7 @@ test('a store’s program and configuration are checked, but not its log', () =>
   withFolder(async (folder) => {
     const [program, config, log] = ['server', 'a.cnf', 'a.log'].map((name) => join(folder, name));
     const launch = { definition: 'mysql', program, args: [`--defaults-file=${config}`, '--log', log] };
-    const run = { plan: { ...plan, store: { launch } }, found: { reference: { name: 'mysql' } } };
+    const run = { plan: { ...plan, loads: [], store: { launch } }, found: { reference: { name: 'mysql' } } };
     for (const file of [program!, config!, log!]) writeFileSync(file, 'old');
     const files = measuredFiles(run as never);
     const record = await SubjectRecord.open(undefined, ignore);

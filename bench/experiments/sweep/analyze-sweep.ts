@@ -16,22 +16,29 @@ import { cellName, listed, shownMetrics } from '../../../results/sweep-text.js';
 import { estimateCells, isUsable, rankStores } from './rank-stores.js';
 import { sliceCautions } from './slice-bias.js';
 import { sweepAnswer } from './sweep-answer.js';
+import { detailsAnswer } from './sweep-details.js';
 import { withFaults } from './sweep-faults.js';
+import { missGapMax, type Shortfall, shortfallsOf } from './unequal-work.js';
 
 /** With `strict`, every run must have the verdict VALID. */
 export function analyzeSweep(measured: MeasuredSweep, { strict = false } = {}): Sweep {
   const cells = withFaults(measured, estimateCells(measured));
-  const rankings = rankStores(measured, shownMetrics({ ...measured, cells }));
+  const shortfalls = shortfallsOf(measured);
+  const rankings = rankStores(measured, shownMetrics({ ...measured, cells }), shortfalls);
   const ranked = { ...measured, cells, rankings };
   return {
     ...ranked,
-    answer: sweepAnswer(ranked),
-    cautions: cautionsOf(measured, cells),
+    answer: [...sweepAnswer({ ...ranked, shortfalls }), ...detailsAnswer(measured, shortfalls)],
+    cautions: [
+      ...cautionsOf(measured, cells),
+      ...(shortfalls.length === 0 ? unequalMisses(measured, cells) : []),
+    ],
     differences: differencesOf(measured),
     conclusion: conclude([
       completionCheck(measured),
       ...requestedChecks(measured),
       ...evidenceChecks(measured, strict),
+      ...shortfalls.slice(0, 1).map(sameWorkCheck),
     ]),
   };
 }
@@ -126,16 +133,23 @@ function cautionsOf(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[]
   return [
     ...(runs.length < planned ? [`Incomplete: ${runs.length} of ${counted(planned, 'run')} are done.`] : []),
     ...verdicts,
-    ...unequalMisses(sweep, cells),
     ...sliceCautions(sweep),
     ...(retriedRuns > 0 ? [`--resume discarded and repeated ${counted(retriedRuns, 'failed run')}.`] : []),
   ];
 }
 
-/** Stores whose miss ratios differ by more than this do noticeably different work. */
-const missGapMax = 0.05;
+/** Caches of different sizes are a fair question, so this check is not required. */
+function sameWorkCheck({ text }: Shortfall): Check {
+  return {
+    kind: 'comparison',
+    name: 'the check for equal work',
+    outcome: 'failed',
+    reason: text,
+    required: false,
+  };
+}
 
-/** A miss is cheaper than a hit, so a store that has evicted its data can look faster. */
+/** A miss is cheaper than a hit, even if the stores' speeds explain why one of them has more. */
 function unequalMisses(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[] {
   const missesOf = ({ estimates }: SweepCell): number => estimates.miss_ratio?.value ?? Number.NaN;
   const fewest = new Map<number, SweepCell>();
@@ -150,7 +164,7 @@ function unequalMisses(sweep: MeasuredSweep, cells: readonly SweepCell[]): strin
 }
 
 /** These facts identify the store, so they are expected to differ. */
-const identityFacts = ['version', 'driver'];
+const identityFacts = ['version', 'commit', 'driver'];
 
 /** Lists each setting in which the stores differ, such as `threads: 1 (redis, valkey); 4 (memcached)`. */
 function differencesOf({ stores }: MeasuredSweep): string[] {

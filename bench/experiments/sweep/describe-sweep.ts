@@ -83,7 +83,7 @@ export function sharedLoad([first = {}, ...others]: readonly Record<string, stri
 }
 
 /** Returns what a run recorded about its store and about how rkv connected to the store. */
-export function storeFacts({ store, config, topology }: Results): Record<string, string> {
+export function storeFacts({ store, config, topology, versions }: Results): Record<string, string> {
   const settings = Object.entries(store?.settings ?? {}).map(([name, value]) => [
     name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
     value,
@@ -92,6 +92,7 @@ export function storeFacts({ store, config, topology }: Results): Record<string,
   const { pinning } = store ?? {};
   return {
     version: [store?.product, store?.version].filter(Boolean).join(' ') || 'unknown',
+    ...(versions.commit && { commit: versions.commit }),
     driver: config.driver,
     ...Object.fromEntries(settings),
     ...(topology && { nodes: String(topology.nodes.length) }),

@@ -3,9 +3,11 @@ import { mkdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import type { Results } from '../../../results/schema.js';
 import type { MeasuredSweep } from '../../../results/sweep.js';
+import type { Work } from '../../../results/sweep-work.js';
 import { newRunId } from '../../report/files/index.js';
 import { formatMetric } from '../../statistics/index.js';
 import { type ConcludedSearch, runSearch, searchDefaults, trialMs } from '../search/run-search.js';
+import { workOf } from '../series/same-work.js';
 import type { MeasuredTurn, TurnContext } from './measured-turn.js';
 import type { RunResult } from './run-row.js';
 
@@ -19,6 +21,7 @@ export async function measureCapacity(context: TurnContext): Promise<MeasuredTur
   const settings = { from: lastCapacity(sweep, turn) * restartShare || from, to, repeats, precision };
   const inSweep = relative(series.folder, folder);
   let results: Results | undefined;
+  let work: Work | undefined;
   const search = await runSearch({
     start: { slo: plan.slo!, settings, confidence, workload: plan.planHash },
     earlier: [],
@@ -29,14 +32,16 @@ export async function measureCapacity(context: TurnContext): Promise<MeasuredTur
       results = outcome?.results;
       return outcome;
     },
-    onTrial: () => {},
+    onTrial: ({ passed }) => {
+      if (passed) work = workOf(results!);
+    },
     save: async (state) => {
       await mkdir(folder, { recursive: true });
       await series.save(join(inSweep, 'search.json'), state);
     },
   });
   if (search === undefined) return undefined;
-  const row = capacityRow(search, inSweep);
+  const row = { ...capacityRow(search, inSweep), ...(work && { work }) };
   const capacity = row.values.ops_per_second;
   const progress = capacity === undefined ? row.reason! : `serves ${formatMetric(capacity, 'rate')}`;
   return { row, results, progress };

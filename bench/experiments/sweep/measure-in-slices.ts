@@ -3,19 +3,16 @@
 import { relative } from 'node:path';
 import type { SweepRun } from '../../../results/sweep.js';
 import { drawCharts } from '../../run/draw-charts.js';
-import { measurePair } from '../paired/measure-pair.js';
+import { measurePair, type NoPair } from '../paired/measure-pair.js';
 import type { SlicedRun } from '../paired/sliced-side.js';
 import { progressText } from '../series/progress-text.js';
 import type { MeasuredTurn, TurnContext } from './measured-turn.js';
 import { measuredRow } from './run-row.js';
 
-/**
- * `turns` has one entry for each store. Resolves with their results, with the reason against slices, or with
- * undefined after an interruption.
- */
-export async function measureInSlices(
-  turns: readonly TurnContext[],
-): Promise<MeasuredTurn[] | string | undefined> {
+export type TurnsOutcome = { readonly kind: 'measured'; readonly measured: MeasuredTurn[] } | NoPair;
+
+/** `turns` has one entry for each store. */
+export async function measureInSlices(turns: readonly TurnContext[]): Promise<TurnsOutcome> {
   const { series, plan, turn, charts, shared } = turns[0]!;
   const sides = [];
   for (const { turn, folder } of turns) {
@@ -24,13 +21,14 @@ export async function measureInSlices(
   }
   const index = turn.point + turn.repeat - 1;
   const pair = await measurePair({ series, sides, shared, index, hasLongSlice: true });
-  if (pair.kind !== 'measured') return pair.kind === 'unsuitable' ? pair.reason : undefined;
+  if (pair.kind !== 'measured') return pair;
   if (charts) for (const { folder } of pair.runs) await drawCharts(folder, () => {});
-  return pair.runs.map((run) => ({
+  const measured = pair.runs.map((run) => ({
     row: slicedRow(run, relative(series.folder, run.folder)),
     results: run.results,
     progress: progressText(run.short),
   }));
+  return { kind: 'measured', measured };
 }
 
 /** Speed and CPU time come from the short slices. The verdict and all other values are those of the whole run. */

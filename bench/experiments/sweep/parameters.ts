@@ -156,9 +156,10 @@ export function fillPlaceholders(
   parameters: readonly Parameter[],
   point: readonly unknown[],
 ): string {
-  return store.replace(placeholderPattern, (_, name: string) =>
-    valueText(point[parameters.findIndex((one) => one.name === name)]),
-  );
+  return store.replace(placeholderPattern, (placeholder, name: string) => {
+    const position = parameters.findIndex((one) => one.name === name);
+    return position < 0 ? placeholder : valueText(point[position]);
+  });
 }
 
 const switchWords = new Map([

@@ -8,18 +8,30 @@ import { counted } from '../../../results/format.js';
 import type { MeasuredSweep } from '../../../results/sweep.js';
 import { cellName } from '../../../results/sweep-text.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
+import { groupsOf, hasGroups } from '../../config/client-groups.js';
 import { readLayer } from '../../config/config-layer.js';
 import { type BenchFlags, flagText, modeFlags } from '../../config/flags.js';
+import { flatPlan } from '../../config/flat-plan.js';
 import { driverOfStore, parseStoreSpec } from '../../config/plan-store.js';
 import { configOf } from '../../config/recorded-settings.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
+import {
+  areClients,
+  clientDefaults,
+  fairDefaults,
+  type SideSpec,
+  sideFlags,
+  sidesOf,
+  type WithSides,
+} from '../../config/sides.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
 import { prepareTrace, type TraceFlags } from '../../run/trace/prepare-trace.js';
 import type { SliceObstacle } from '../paired/slice-obstacle.js';
 import { searchDefaults } from '../search/run-search.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { loadFacts, sharedLoad, shownValues } from './describe-sweep.js';
+import { idleParameters } from './idle-parameters.js';
 import {
   fillPlaceholders,
   type Parameter,
@@ -44,7 +56,7 @@ const problemsMax = 10;
 
 export interface SweepRequest {
   readonly config: string | BenchConfigInput | undefined;
-  readonly flags: BenchFlags & Partial<Pick<TraceFlags, 'trace' | 'format' | 'speed'>>;
+  readonly flags: WithSides<BenchFlags> & Partial<Pick<TraceFlags, 'trace' | 'format' | 'speed'>>;
   readonly vary: readonly string[];
   readonly repeats: string | undefined;
   /** If set, each store's capacity is searched for. */
@@ -90,33 +102,38 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
   for (const { path, message } of parsed.error?.issues ?? [])
     problems.push({ path: path.join('.'), message });
   const { store = [], stores = [], vary = {}, repeats: fileRepeats, ...settings } = parsed.data ?? {};
-  const { flags, slo } = request;
+  const { slo } = request;
+  const { driver, ...flags } = request.flags;
   // As in `bench run`, an endpoint on the command line replaces the file's store.
   const specs = flags.store ?? (flags.endpoint === undefined ? [...store, ...stores] : []);
-  const labels = readLabels(specs, problems);
-  // The speed of a trace is not a flag of `bench run`, so it is varied like a placeholder.
-  const variesSpeed = 'speed' in vary || request.vary.some((text) => /^\s*(?:--)?speed\s*=/.test(text));
-  const placeholders = [
-    ...placeholdersOf(specs),
-    ...(flags.trace !== undefined && variesSpeed ? ['speed'] : []),
-  ];
+  const sides = sidesOf(readStores(specs, problems), driver);
+  const labels = sides.flatMap(({ label }) => label ?? []);
+  const placeholders = placeholdersIn(request, specs, Object.keys(vary));
   const groups = Object.keys((settings as BenchConfigInput).groups ?? {});
   const parameters = readParameters(
-    { texts: request.vary, lists: vary, placeholders, flags, groups },
+    {
+      texts: request.vary,
+      lists: vary,
+      placeholders,
+      flags: sideFlags(flags, { driver: sides[0]!.driver }),
+      groups,
+    },
     problems,
   );
   if (slo !== undefined && groups.length > 0)
     problems.push({ path: '--slo', message: 'cannot be combined with groups; use rkv bench search --group' });
   const repeats = Number(request.repeats ?? fileRepeats ?? defaultRepeats);
   if (slo !== undefined) problems.push(...searchProblems(flags, parameters));
-  if (problems.length === 0) problems.push(...sizeProblems(specs.length, parameters, repeats));
+  if (problems.length === 0) problems.push(...sizeProblems(labels.length, parameters, repeats));
   if (problems.length > 0) throw new ConfigurationError(problems);
 
-  const cells = { request, specs, parameters, settings: settings as BenchConfigInput };
+  const cells = { request, sides, parameters, settings: settings as BenchConfigInput };
   const prepare = cellPlanner(cells, await ResolvedConfig.from(cells.settings));
   const shown = parameters.map((one) => ({ name: one.name, values: shownValues(one, specs) }));
   const grid = { parameters: shown, points: pointsOf(shown) as string[][] };
   const { drivers, loads, obstacles, ...checked } = await checkCells(grid, labels, prepare);
+  const idle = await idleParameters(parameters, sides.length, prepare);
+  if (idle.length > 0) throw new ConfigurationError(idle);
   for (const note of file.notes) checked.needs.notes.add(note);
   const label = drivers.length === 1 ? drivers[0]! : 'store';
   return {
@@ -130,34 +147,50 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
     repeats,
     prepare,
     stores:
-      specs.length === 0
+      labels.length === 0
         ? [{ label, spec: `--driver ${drivers.join(', ')}`, facts: {} }]
-        : specs.map((spec, i) => ({ label: labels[i]!, spec: redactAll(spec), facts: {} })),
+        : sides.map((side) => ({
+            label: side.label!,
+            spec: sideText(side, Array.isArray(driver)),
+            facts: {},
+          })),
   };
+}
+
+function placeholdersIn(
+  { vary, flags }: SweepRequest,
+  specs: readonly string[],
+  variedInFile: readonly string[],
+): string[] {
+  const varied = [...variedInFile, ...vary.map((text) => /^\s*(?:--)?([^=\s]+)/.exec(text)?.[1])];
+  return [
+    ...placeholdersOf(specs),
+    // The speed of a trace is not a flag of `bench run`, so it is varied like a placeholder.
+    ...(flags.trace !== undefined && varied.includes('speed') ? ['speed'] : []),
+  ];
 }
 
 interface Cells {
   readonly request: SweepRequest;
-  readonly specs: readonly string[];
+  readonly sides: readonly SideSpec[];
   readonly parameters: readonly Parameter[];
   /** The configuration file without the sweep's own keys. */
   readonly settings: BenchConfigInput;
 }
 
 function cellPlanner(
-  { request, specs, parameters, settings }: Cells,
+  { request, sides, parameters, settings }: Cells,
   config: ResolvedConfig,
 ): SweepPlan['prepare'] {
-  const { flags, slo } = request;
+  const { slo } = request;
+  const { driver: _, ...flags } = request.flags;
   const points = pointsOf(parameters);
-  const isMixed = new Set(specs.map(driverOfStore)).size > 1;
-  return (point, storeIndex, rate = searchDefaults.from) => {
-    const [spec, values] = [specs[storeIndex], points[point]!];
+  const isMixed =
+    new Set(sides.map(({ store, driver }) => `${driverOfStore(store ?? '')} ${driver?.driver}`)).size > 1;
+  const prepare: SweepPlan['prepare'] = (point, storeIndex, rate = searchDefaults.from) => {
+    const [{ store, driver }, values] = [sides[storeIndex]!, points[point]!];
     const { flags: varied, above } = settingsAt(flags, parameters, values);
-    const own = {
-      ...varied,
-      ...(spec !== undefined && { store: [fillPlaceholders(spec, parameters, values)] }),
-    };
+    const own = sideFlags(varied, { driver, store: store && fillPlaceholders(store, parameters, values) });
     if (flags.trace !== undefined) {
       const speed = values[parameters.findIndex(({ name }) => name === 'speed')] ?? flags.speed ?? 1;
       const trace = { trace: flags.trace, format: flags.format, speed: valueText(speed) };
@@ -168,11 +201,15 @@ function cellPlanner(
         isMixed,
       });
     }
-    const base = sweepDefaults({ ...settings, ...definedOnly(varied), ...above });
+    const base = {
+      ...sweepDefaults({ ...settings, ...definedOnly(varied), ...above }),
+      ...(areClients(sides) && clientDefaults),
+    };
     if (slo === undefined) return prepareRun(config, own, base, { above });
     const trial = { rate: `${rate}`, threshold: [...slo] };
     return prepareRun(config, { ...own, ...trial }, { ...base, ...trialDefaults }, { above });
   };
+  return async (...cell) => ({ ...(await prepare(...cell)), isClient: areClients(sides) });
 }
 
 /** Throws if the user asked for slices and they do not apply. */
@@ -204,9 +241,6 @@ function searchProblems(flags: BenchFlags, parameters: readonly Parameter[]): Co
     }));
 }
 
-/** All stores get the same connection mode, because the drivers' defaults would otherwise decide many comparisons. */
-const fairDefaults = { raw: false, connections: 'per-worker' } as const;
-
 function sweepDefaults(given: Readonly<Record<string, unknown>>): BenchConfigInput {
   const hasOwnEnd = ['maxOperations', 'max_operations', 'stages', 'mode'].some(
     (key) => given[key] !== undefined,
@@ -228,25 +262,31 @@ function definedOnly(flags: BenchFlags): BenchFlags {
   return Object.fromEntries(Object.entries(flags).filter(([, value]) => value !== undefined));
 }
 
-function readLabels(specs: readonly string[], problems: ConfigurationProblem[]): string[] {
-  const labels = specs.flatMap((spec) => {
+function sideText({ store, driver }: SideSpec, showsDriver: boolean): string {
+  const words = showsDriver ? ['--driver', driver!.driver, ...driver!.options] : [];
+  return redactAll([store ?? [], words].flat().join(' '));
+}
+
+function readStores(specs: readonly string[], problems: ConfigurationProblem[]) {
+  const stores = specs.flatMap((spec) => {
     try {
       // Replace each placeholder after a colon with 1, so that the text parses. Such a placeholder is a port
       // or part of a path, and a number is valid in both.
       const { label } = parseStoreSpec(spec.replace(/:\{[\w-]+\}/g, ':1'));
-      return [label.replace(/:1$/, (port) => (spec.includes(':{') ? '' : port))];
+      return [{ spec, label: label.replace(/:1$/, (port) => (spec.includes(':{') ? '' : port)) }];
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;
       problems.push(...error.problems);
       return [];
     }
   });
+  const labels = stores.map(({ label }) => label);
   for (const label of new Set(labels.filter((one, i) => labels.indexOf(one) < i)))
     problems.push({
       path: '--store',
       message: `two stores are called "${label}"; give each a label, as in --store a=redis --store 'b=redis --io-threads 4'`,
     });
-  return labels;
+  return stores;
 }
 
 function sizeProblems(
@@ -297,7 +337,7 @@ async function checkCells(
         const { plan } = prepared;
         runs.push(prepared);
         const first = runs[0]!.plan;
-        const digests = first === plan ? await checkWorkload(plan) : {};
+        const digests = first === plan ? await checkLoads(plan) : {};
         checkCell(plan, first);
         hash.update(redactAll(JSON.stringify([plan.store, plan.endpoints])));
         hash.update(JSON.stringify([configOf(plan), plan.durationMs, plan.thresholds, digests]));
@@ -308,10 +348,13 @@ async function checkCells(
           plannedMs[point] = plan.warmUpMs + plan.durationMs + plan.coolDownMs;
         if (plan.trace !== undefined)
           plannedMs[point] = plan.trace.entries.offsetUs.at(-1)! / 1000 / plan.trace.speed;
-        summary.isOpenLoop &&= plan.mode.kind === 'rate';
-        summary.isCacheLoad ||= plan.operations.some(
-          ({ name, operation = name }) => operation === 'get_or_put',
-        );
+        const sending = groupsOf(plan)
+          .filter(({ role }) => !role.isIdle)
+          .map((group) => group.plan);
+        summary.isOpenLoop &&= sending.every(({ mode }) => mode.kind === 'rate');
+        summary.isCacheLoad ||= sending
+          .flatMap(({ operations }) => operations)
+          .some(({ name, operation = name }) => operation === 'get_or_put');
         Object.assign(summary, { base: plan.testDir, name: plan.name });
       } catch (error) {
         if (!(error instanceof ConfigurationError)) throw error;
@@ -331,6 +374,13 @@ async function checkCells(
     needs,
     drivers: [...drivers],
   };
+}
+
+/** Resolves with the digests for the plan's hash. Those of a group's own files are in measured.json. */
+async function checkLoads(plan: BenchPlan): ReturnType<typeof checkWorkload> {
+  if (hasGroups(plan))
+    for (const group of groupsOf(plan)) if (!group.role.isIdle) await checkWorkload(group.plan);
+  return checkWorkload(flatPlan(plan));
 }
 
 /** Adds the problems of one cell, unless another cell had them too. */

@@ -25,7 +25,8 @@ import {
 import { couldProduce } from '../../judge/evidence.js';
 import { flaw, slowedDown } from '../../judge/flaw.js';
 import { mean, meanInterval, studentQuantile, wholeRunMetric } from '../../statistics/index.js';
-import { outsideOf } from './slice-bias.js';
+import { meanOutside } from './slice-bias.js';
+import type { Shortfall } from './unequal-work.js';
 
 /** Relative differences below this value are never reported, even if every repeat shows them. */
 const differenceMin = 0.01;
@@ -117,7 +118,7 @@ interface Sample {
 }
 
 /** A cell with a failed run has no sample, because using only its successful runs would bias the result. */
-function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
+function sampleOf(runs: CellRuns, metric: SweepMetric, shortfalls: readonly Shortfall[]): Sample[] {
   const logs = runs.flatMap((run) => {
     const value = run.values[metric];
     const isUnknown = run.unreliable.includes(metric) && !run.flattered?.includes(metric);
@@ -131,6 +132,8 @@ function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
   const searchStep = (Math.max(...runs.map(({ resolution = 0 }) => resolution)) ** 2 / 12) * logs.length;
   const { point, store, dataIn } = runs[0];
   const isSpeed = unit === 'ms' || unit === 'ops/s';
+  const didLess =
+    metric !== 'miss_ratio' && shortfalls.some((one) => one.point === point && one.store === store);
   const claim = { metric: wholeRunMetric(statistic), is: 'bad' } as const;
   return [
     {
@@ -141,8 +144,8 @@ function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
       residuals: logs.map((one) => one - center),
       degrees: logs.length - 1,
       roundingVariance: rounding + searchStep,
-      sliceBias: runs[0].slices && (isSpeed ? mean(runs.map(outsideOf)) || 0 : 0),
-      isFlattered: runs.some(({ unreliable }) => unreliable.includes(metric)),
+      sliceBias: runs[0].slices && (isSpeed ? meanOutside(runs) || 0 : 0),
+      isFlattered: didLess || runs.some(({ unreliable }) => unreliable.includes(metric)),
       kind: metric === 'store_bytes_per_key' ? dataIn : undefined,
       isExcused: (rival) =>
         runs
@@ -157,12 +160,16 @@ function generatorFlaws({ flaws, verdict }: SweepRun): Flaw[] {
 }
 
 /** Ranks the stores by each of `metrics`. The first metric gets half of the allowed false positive rate. */
-export function rankStores(sweep: MeasuredSweep, metrics: readonly SweepMetric[]): Ranking[] {
+export function rankStores(
+  sweep: MeasuredSweep,
+  metrics: readonly SweepMetric[],
+  shortfalls: readonly Shortfall[],
+): Ranking[] {
   const cells = groupRuns(sweep);
   const pairs = (sweep.points.length * sweep.stores.length * (sweep.stores.length - 1)) / 2;
   return metrics.flatMap((metric, position) => {
     const share = metrics.length === 1 ? 1 : position === 0 ? 0.5 : 0.5 / (metrics.length - 1);
-    const samples = cells.flatMap((runs) => sampleOf(runs, metric));
+    const samples = cells.flatMap((runs) => sampleOf(runs, metric, shortfalls));
     const alpha = ((1 - sweep.confidence) * share) / pairs;
     const byPoint = new Map<number, Sample[]>();
     for (const sample of samples) byPoint.set(sample.point, [...(byPoint.get(sample.point) ?? []), sample]);

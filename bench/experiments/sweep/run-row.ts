@@ -10,6 +10,8 @@ import { blockingFlaws, unusableFlaw } from '../../judge/evidence.js';
 import { limits } from '../../judge/limits.js';
 import { flawsOf } from '../../judge/run-flaws.js';
 import { metricValue, wholeRunMetric } from '../../statistics/index.js';
+import { detailsOf } from '../series/clearly-worse.js';
+import { workOf } from '../series/same-work.js';
 import { runFaults } from './sweep-faults.js';
 
 export type RunResult = Omit<SweepRun, 'point' | 'store' | 'repeat'>;
@@ -30,6 +32,8 @@ export function measuredRow(results: Results, folder: string): RunResult {
     ...measuredValues(results),
     ...(flaws.length > 0 && { flaws }),
     ...(dataIn && { dataIn }),
+    work: workOf(results),
+    details: detailsOf(results),
     errors: results.total.failed,
     ...(reason !== undefined && { reason: oneLine(reason, reasonLengthMax) }),
     checks: checks.filter(({ kind, required }) => required && !verdictKinds.includes(kind)),

@@ -28,7 +28,7 @@ import { SubjectChangedError } from '../series/subject-record.js';
 import { analyzeSweep } from './analyze-sweep.js';
 import { environmentOf, storeFacts } from './describe-sweep.js';
 import { measureCapacity } from './measure-capacity.js';
-import { measureInSlices } from './measure-in-slices.js';
+import { measureInSlices, type TurnsOutcome } from './measure-in-slices.js';
 import { type MeasuredTurn, measureRun, type Turn, type TurnContext } from './measured-turn.js';
 import type { SweepPlan } from './plan-sweep.js';
 import { failedRow } from './run-row.js';
@@ -162,12 +162,12 @@ async function measureRemaining(
   const done = { runs: 0, plannedMs: 0 };
   for (let turns = nextTurns(sweep); turns.length > 0 && !series.signal.aborted; turns = nextTurns(sweep)) {
     const { point } = turns[0]!;
-    const measured = await measureTurns(turns.map((turn) => contextOf(turn, { ...options, series, sweep })));
-    if (measured === undefined) break;
-    const rows = typeof measured === 'string' ? [] : measured;
+    const outcome = await measureTurns(turns.map((turn) => contextOf(turn, { ...options, series, sweep })));
+    if (outcome.kind === 'interrupted') break;
+    const rows = outcome.kind === 'measured' ? outcome.measured : [];
     const next = rows.reduce((grown: MeasuredSweep, one, at) => withTurn(grown, turns[at]!, one), sweep);
     const bias = (): string | undefined => (turns.length > 1 ? sliceBias(next, point) : undefined);
-    const unsuitable = typeof measured === 'string' ? measured : bias();
+    const unsuitable = outcome.kind === 'unsuitable' ? outcome.reason : bias();
     sweep = await update(unsuitable === undefined ? next : withoutSlices(next, point, unsuitable));
     done.runs += turns.length;
     done.plannedMs += turns.length * plan.plannedMs[point]!;
@@ -258,19 +258,21 @@ function withFacts(sweep: MeasuredSweep, storeIndex: number, results: Results): 
   };
 }
 
-/** Resolves with a result for each turn, with the reason against slices, or with undefined after an interruption. */
-async function measureTurns(turns: readonly TurnContext[]): Promise<MeasuredTurn[] | string | undefined> {
+async function measureTurns(turns: readonly TurnContext[]): Promise<TurnsOutcome> {
   const context = turns[0]!;
   try {
     if (turns.length > 1) return await measureInSlices(turns);
     const measured = await (context.plan.slo === undefined ? measureRun : measureCapacity)(context);
-    return measured && [measured];
+    return measured === undefined ? { kind: 'interrupted' } : { kind: 'measured', measured: [measured] };
   } catch (error) {
     if (!isFailureOfRun(error)) throw error;
-    if (context.series.signal.aborted) return undefined;
+    if (context.series.signal.aborted) return { kind: 'interrupted' };
     // Whole runs show which store failed, and still measure the others.
-    if (turns.length > 1) return 'a run failed';
-    return [{ row: failedRow(error.message), progress: redactAll(error.message) }];
+    if (turns.length > 1) return { kind: 'unsuitable', reason: 'a run failed' };
+    return {
+      kind: 'measured',
+      measured: [{ row: failedRow(error.message), progress: redactAll(error.message) }],
+    };
   }
 }
 

@@ -6,19 +6,16 @@ import { percent } from '../../../results/format.js';
 import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
 import { listed, pointName } from '../../../results/sweep-text.js';
 import { mean, meanInterval } from '../../statistics/index.js';
-import { materialBias } from '../../statistics/paired/decide-effect.js';
+import {
+  deferredWorkLimits,
+  longOverShort,
+  materialBias,
+  outsideOf,
+  pairedSamples,
+  type SlicedValue,
+} from '../../statistics/paired/deferred-work.js';
 
-/** A sweep has no tolerance. With this one, a bias of 2% is material. */
-const tolerance = 0.04;
-/**
- * One repeat suffices to show this share of a core outside the slices. Less can be a store's housekeeping, and is
- * added to the margin of the ranking.
- */
-const evidentShare = 0.1;
-/** A sweep makes many of these tests, and each false alarm repeats a point in whole runs. */
-const confidence = 0.995;
-/** The short slices may differ from an uninterrupted load by this much without a caution. */
-const disagreementMax = 0.05;
+const { tolerance, evidentShare, confidence, disagreementMax } = deferredWorkLimits.sweep;
 
 type Sliced = Pick<MeasuredSweep, 'runs' | 'stores' | 'mainMetric'>;
 
@@ -32,10 +29,10 @@ export function sliceBias(sweep: Sliced, point: number): string | undefined {
   if (failed !== undefined) return `a run of ${failed.store} failed`;
   const unseen = runs.find(({ slices }) => slices?.outsideShare === undefined);
   if (unseen !== undefined) return `rkv cannot see whether ${unseen.store} works between its slices`;
-  const busy = cells.find((own) => mean(own.map(outsideOf)) > evidentShare);
+  const busy = cells.find((own) => meanOutside(own) > evidentShare);
   // This would also inflate the numbers of stores that all defer alike.
   if (busy !== undefined)
-    return `${busy[0]!.store} works between its slices (${percent(Math.expm1(mean(busy.map(outsideOf))))} of a core)`;
+    return `${busy[0]!.store} works between its slices (${percent(Math.expm1(meanOutside(busy)))} of a core)`;
   for (const [position, own] of cells.entries())
     for (const other of cells.slice(0, position)) {
       const bias = biasBetween(own, other, speedMetric(sweep));
@@ -53,24 +50,24 @@ function biasBetween(
   other: readonly SweepRun[],
   metric: ReturnType<typeof speedMetric>,
 ): string | undefined {
-  const differences = (read: (run: SweepRun) => number): number[] =>
-    own.map((run, repeat) => read(run) - read(other[repeat]!)).filter(Number.isFinite);
-  const effect = mean(differences(({ values }) => Math.log(values[metric] ?? Number.NaN)));
-  const byLength = differences((run) => longOverShort(run, metric));
+  const { regressions, byLength } = pairedSamples(
+    own.map((run, repeat) => [slicedValue(other[repeat]!, metric), slicedValue(run, metric)]),
+    1,
+  );
   const { low, high } = meanInterval(byLength, confidence);
   const isSignificant = byLength.length > 1 && (low > 0 || high < 0);
-  return isSignificant && Math.abs(mean(byLength)) > materialBias(tolerance, effect)
+  return isSignificant && Math.abs(mean(byLength)) > materialBias(tolerance, mean(regressions))
     ? `the difference between ${other[0]!.store} and ${own[0]!.store} depends on the slice length`
     : undefined;
 }
 
-/** Returns the logarithm of the factor by which work outside its slices could flatter a run, or NaN if unknown. */
-export function outsideOf({ slices }: SweepRun): number {
-  return Math.log1p(slices?.outsideShare ?? Number.NaN);
+/** Returns the logarithm of the factor by which work outside their slices could flatter the runs, or NaN if unknown. */
+export function meanOutside(runs: readonly SweepRun[]): number {
+  return mean(runs.map(({ slices }) => outsideOf({ outsideShare: slices?.outsideShare })));
 }
 
-function longOverShort({ slices, values }: SweepRun, metric: ReturnType<typeof speedMetric>): number {
-  return Math.log((slices?.long[metric] ?? Number.NaN) / (values[metric] ?? Number.NaN));
+function slicedValue({ slices, values }: SweepRun, metric: ReturnType<typeof speedMetric>): SlicedValue {
+  return { short: values[metric], long: slices?.long[metric], outsideShare: slices?.outsideShare };
 }
 
 /** Says which points were measured in whole runs instead, and which stores do better or worse without slices. */
@@ -78,7 +75,9 @@ export function sliceCautions(sweep: MeasuredSweep): string[] {
   const { stores, runs, wholeRuns = [] } = sweep;
   const metric = speedMetric(sweep);
   const disagreements = stores.flatMap(({ label }) => {
-    const own = runs.filter(({ store }) => store === label).map((run) => longOverShort(run, metric));
+    const own = runs
+      .filter(({ store }) => store === label)
+      .map((run) => longOverShort(slicedValue(run, metric)));
     const known = own.filter(Number.isFinite);
     const { low, high } = meanInterval(known, sweep.confidence);
     if (known.length < 3 || !(low > 0 || high < 0) || Math.abs(mean(known)) <= disagreementMax) return [];

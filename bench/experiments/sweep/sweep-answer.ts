@@ -12,8 +12,11 @@ import {
 } from '../../../results/sweep-text.js';
 import { isUsable } from './rank-stores.js';
 import { lossSentences } from './sweep-faults.js';
+import { missGapMax, type Shortfall } from './unequal-work.js';
 
-type RankedSweep = Omit<Sweep, 'answer' | 'cautions' | 'differences' | 'conclusion'>;
+type RankedSweep = Omit<Sweep, 'answer' | 'cautions' | 'differences' | 'conclusion'> & {
+  readonly shortfalls: readonly Shortfall[];
+};
 
 type Place = (places: readonly { point: number }[]) => string;
 
@@ -31,8 +34,17 @@ export function sweepAnswer(sweep: RankedSweep): string[] {
         : sweep.stores.length === 1
           ? [rangeSentence(sweep, measured, metric)]
           : rankingSentences(sweep, metric);
-    const losses = metric === sweep.mainMetric ? lossSentences(sweep) : [];
+    const losses = metric === sweep.mainMetric ? [...shortfallSentences(sweep), ...lossSentences(sweep)] : [];
     return `${metricTitle(sweep, metric)}: ${[...sentences, ...losses].join(' ')}`;
+  });
+}
+
+/** Gives one example for each store. */
+function shortfallSentences({ stores, shortfalls }: RankedSweep): string[] {
+  return stores.flatMap(({ label }) => {
+    const [first, ...others] = shortfalls.filter(({ store }) => store === label);
+    const more = others.length === 0 ? '' : ` (and at ${counted(others.length, 'other point')})`;
+    return first === undefined ? [] : `${first.text}${more}.`;
   });
 }
 
@@ -40,10 +52,15 @@ export function sweepAnswer(sweep: RankedSweep): string[] {
 function rangeSentence(sweep: RankedSweep, cells: readonly SweepCell[], metric: SweepMetric): string {
   const levelOf = ({ estimates }: SweepCell): number => estimates[metric]!.value;
   const sorted = cells.toSorted((a, b) => levelOf(a) - levelOf(b));
+  const misses = cells.flatMap(({ estimates }) => estimates.miss_ratio?.value ?? []);
+  const isSpeed = ['ms', 'ops/s'].includes(metricTexts[metric].unit);
+  const showsHits = isSpeed && Math.max(...misses) - Math.min(...misses) > missGapMax;
   const text = (cell: SweepCell): string => {
+    const missed = cell.estimates.miss_ratio?.value;
+    const hits = showsHits && missed !== undefined ? ` with a hit ratio of ${percent(1 - missed)}` : '';
     const place = sweep.parameters.length === 0 ? '' : ` at ${pointName(sweep, cell.point)}`;
     const mark = cell.verdict === 'VALID' ? '' : ` (${cell.verdict.toLowerCase()})`;
-    return `${metricTexts[metric].format(levelOf(cell))}${place}${mark}`;
+    return `${metricTexts[metric].format(levelOf(cell))}${place}${hits}${mark}`;
   };
   return sorted.length === 1
     ? `${text(sorted[0]!)}.`
@@ -151,6 +168,8 @@ function lackOf(sweep: RankedSweep, places: readonly { point: number }[], metric
   const cells = cellsAt(sweep, places);
   const failed = [...new Set(cells.filter((cell) => !isUsable(cell)).map(({ store }) => store))];
   if (failed.length > 0) return `runs of ${listed(failed)} failed or were invalid`;
+  if (sweep.shortfalls.some((one) => places.some(({ point }) => point === one.point)))
+    return 'the stores did different work';
   const isMeasured =
     cells.length === places.length * sweep.stores.length && cells.every(({ runs }) => runs > 1);
   return isMeasured ? 'not every run has a reliable value' : 'runs are still missing';

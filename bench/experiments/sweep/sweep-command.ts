@@ -6,6 +6,7 @@ import { ExitCode } from '../../../platform/exit-codes.js';
 import { type MeasuredSweep, plannedRuns, type Sweep } from '../../../results/sweep.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import type { RunArguments } from '../../config/flags.js';
+import type { WithSides } from '../../config/sides.js';
 import { kindNames } from '../../config/store-table.js';
 import { plainText, textTable } from '../../report/terminal/text-table.js';
 import { traceOptions } from '../../run/trace/prepare-trace.js';
@@ -16,7 +17,7 @@ import { defaultDuration, defaultRepeats, planSweep, type SweepPlan } from './pl
 import { newSweep, planText, remainingTurns, resumedSweep, runSweep } from './run-sweep.js';
 import { sweepMarkdown, sweepText } from './sweep-report.js';
 
-interface SweepArguments extends RunArguments {
+interface SweepArguments extends WithSides<RunArguments> {
   vary?: string[] | undefined;
   repeats?: string | undefined;
   resume?: string | undefined;
@@ -70,8 +71,11 @@ const sweepOptions = {
 function options(yargs: Argv): Argv {
   const own = yargs.group(Object.keys(sweepOptions), 'Sweep:');
   return declareFlags(own, {
+    hasSides: true,
     help: {
-      store: `Store to compare; may be repeated. A kind (${kindNames.join(', ')}) or a path is started fresh for every run, and takes a label and arguments: "io4=valkey --io-threads 4". A URL names a running store`,
+      driver:
+        'Driver of all stores. Repeat it to compare drivers, each with a label and options: "big=./lru.ts max=1000"',
+      store: `Store to compare; may be repeated. A kind (${kindNames.join(', ')}), a path or a command with {port} is started fresh for every run, and takes a label and arguments: "io4=valkey --io-threads 4". A URL names a running store`,
       duration: `Length of each run (default ${defaultDuration}, or until 15s after the last fault)`,
       connections:
         'Connections per load thread and server: shared (one), a number, or per-worker (the default)',

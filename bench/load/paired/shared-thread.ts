@@ -2,9 +2,11 @@
 // it like an ordinary load thread. The main thread decides the order of the slices.
 import { type MessagePort, parentPort } from 'node:worker_threads';
 import { pinThisThread } from '../../../platform/affinity.js';
+import { KeptSessions } from '../kept-sessions.js';
 import type { LoadPlan } from '../load-plan.js';
 import type { TimerLine } from '../precise-timer.js';
 import { serveLoad } from '../serve-load.js';
+import { awaitBaton, type Baton, passBaton } from './baton.js';
 import { SliceGate } from './slice-gate.js';
 
 export type ToSharedThread =
@@ -15,12 +17,21 @@ export type ToSharedThread =
       port: MessagePort;
       line: TimerLine | undefined;
       turns: { id: number; sides: number } | undefined;
+      /** Whether the driver stays open for the next load, because it holds the store. */
+      keepsSessions: boolean;
     }
   | { kind: 'pin'; cpus: string }
-  | { kind: 'slices'; slices: readonly Slice[] };
+  | { kind: 'leave' }
+  | ({ kind: 'slices' } & SliceBatch);
+
+export interface SliceBatch {
+  slices: readonly Slice[];
+  /** Set if other threads run slices in between. `counts` has the count to await before each slice, and after the last. */
+  relay?: { baton: Baton; counts: readonly number[] };
+}
 
 /** A load runs until its own clock shows `untilUs`. */
-export interface Slice {
+interface Slice {
   id: number;
   untilUs: number;
 }
@@ -31,12 +42,21 @@ export interface PausedMessage {
 }
 
 const loads = new Map<number, { gate: SliceGate; postPaused(): void }>();
+const kept = new KeptSessions();
 
 parentPort!.on('message', (message: ToSharedThread) => {
   if (message.kind === 'pin') return void pinThisThread(message.cpus);
-  if (message.kind === 'slices') return runSlices(message.slices, 0);
+  if (message.kind === 'slices') return runSlices(message, 0);
+  if (message.kind === 'leave') return void kept.close().finally(() => process.exit());
   const { plan, port, line, turns } = message;
-  const served = { plan, port, line, ownsThread: true, abandon: () => port.close() };
+  const served = {
+    plan,
+    port,
+    line,
+    ownsThread: true,
+    abandon: () => port.close(),
+    ...(message.keepsSessions && { kept }),
+  };
   port.once('close', () => line?.port.close());
   if (turns === undefined) return void serveLoad(served);
   const postPaused = (): void => port.postMessage({ kind: 'paused' } satisfies PausedMessage);
@@ -46,11 +66,22 @@ parentPort!.on('message', (message: ToSharedThread) => {
   void serveLoad({ ...served, gate, clock: gate.clock, probe: gate.probe });
 });
 
-function runSlices(slices: readonly Slice[], from: number): void {
+function runSlices(batch: SliceBatch, from: number): void {
+  const { slices } = batch;
   for (let at = from; at < slices.length; at++) {
+    awaitTurn(batch, at);
     const { id, untilUs } = slices[at]!;
     // A slice ends while its loop handles a reply, which must be finished before another loop starts.
-    if (loads.get(id)?.gate.runUntil(untilUs, () => setImmediate(runSlices, slices, at + 1))) return;
+    if (loads.get(id)?.gate.runUntil(untilUs, () => setImmediate(runSlices, batch, at + 1))) return;
   }
+  awaitTurn(batch, slices.length);
   for (const id of new Set(slices.map((slice) => slice.id))) loads.get(id)?.postPaused();
+}
+
+function awaitTurn({ relay }: SliceBatch, at: number): void {
+  if (relay === undefined) return;
+  const fromMs = performance.now();
+  if (at > 0) passBaton(relay.baton);
+  awaitBaton(relay.baton, relay.counts[at]!);
+  for (const { gate } of loads.values()) gate.probe.countBlocked(performance.now() - fromMs);
 }

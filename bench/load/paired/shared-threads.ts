@@ -5,7 +5,7 @@ import type { FromLoadThread, LoadPlan } from '../load-plan.js';
 import { hostOf, type LoadHost } from '../load-threads.js';
 import { dismiss, type LoadThread, startWorker } from '../load-worker.js';
 import type { TimerLine } from '../precise-timer.js';
-import type { PausedMessage, Slice, ToSharedThread } from './shared-thread.js';
+import type { PausedMessage, SliceBatch, ToSharedThread } from './shared-thread.js';
 
 /** Makes a load wait for its slices, and decides when its run hears of each event. */
 export interface Slicing {
@@ -14,21 +14,37 @@ export interface Slicing {
   onEvent(event: FromLoadThread | PausedMessage | { kind: 'exit' }, deliver: () => void): void;
 }
 
+/** Whose loads the threads run. `one store` is a side whose store lives in them. */
+type Users = 'all sides' | 'one side' | 'one store';
+
 export class SharedThreads {
-  /** Runs preloads and cleanups. They get threads of their own, so that they leave no garbage in the others. */
+  /** Runs preloads and cleanups. They never share a thread with another side's slices, which would get their garbage. */
   readonly unmeasuredHost: LoadHost = hostOf((plan, line) => this.open(plan, line));
   readonly #workers = new Map<string, Worker>();
+  readonly #users: Users;
   #loads = 0;
+
+  constructor(users: Users = 'all sides') {
+    this.#users = users;
+  }
 
   nextId(): number {
     return this.#loads++;
   }
 
   open(plan: LoadPlan, line: TimerLine | undefined, slicing?: Slicing): LoadThread {
-    const worker = this.#worker(`${slicing === undefined ? 'unmeasured' : 'sliced'} ${plan.thread}`);
+    const isApart = slicing === undefined && this.#users === 'all sides';
+    const worker = this.#worker(`${isApart ? 'unmeasured' : 'sliced'} ${plan.runThread ?? plan.thread}`);
     const { port1: port, port2 } = new MessageChannel();
     const turns = slicing && { id: slicing.id, sides: slicing.sides };
-    const opening: ToSharedThread = { kind: 'open', plan, port: port2, line, turns };
+    const opening: ToSharedThread = {
+      kind: 'open',
+      plan,
+      port: port2,
+      line,
+      turns,
+      keepsSessions: this.#users === 'one store',
+    };
     worker.postMessage(opening, line === undefined ? [port2] : [port2, line.port]);
     const events = new EventEmitter();
     const onEvent: Slicing['onEvent'] = slicing?.onEvent ?? ((_, deliver) => deliver());
@@ -49,8 +65,8 @@ export class SharedThreads {
     });
   }
 
-  startSlices(thread: number, slices: readonly Slice[]): void {
-    this.#workers.get(`sliced ${thread}`)?.postMessage({ kind: 'slices', slices } satisfies ToSharedThread);
+  startSlices(thread: number, batch: SliceBatch): void {
+    this.#workers.get(`sliced ${thread}`)?.postMessage({ kind: 'slices', ...batch } satisfies ToSharedThread);
   }
 
   /** Moves the threads that run slices to these CPUs, before their next slice. */
@@ -60,7 +76,11 @@ export class SharedThreads {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#workers.values()].map((worker) => worker.terminate()));
+    await Promise.all(
+      [...this.#workers.values()].map((worker) =>
+        dismiss({ port: worker, worker, gone: new Promise((resolve) => worker.once('exit', resolve)) }),
+      ),
+    );
   }
 
   #worker(name: string): Worker {

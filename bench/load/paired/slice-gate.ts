@@ -136,29 +136,39 @@ class SliceProbe extends ThreadProbe {
   #activeMs = 0;
   #elapsedMs = 0;
   #waitedUs = 0;
+  #processUs = 0;
+  #blockedMs = 0;
 
   constructor(sides: number) {
     super();
     this.#sides = sides;
   }
 
+  /** Waiting for another thread's slice is no delay of the event loop. */
+  countBlocked(ms: number): void {
+    this.#blockedMs = Math.max(this.#blockedMs, ms);
+  }
+
   resume(): void {
+    this.#processUs -= processCpuUs();
     this.#since = performance.eventLoopUtilization();
   }
 
   pause(): void {
     if (this.#since === undefined) return;
     const { active, idle } = performance.eventLoopUtilization(this.#since);
+    this.#processUs += processCpuUs();
     this.#activeMs += active;
     this.#elapsedMs += active + idle;
     this.#since = undefined;
   }
 
   override take(waitedUs: number, sleptMs: number): ThreadReport {
-    if (this.#since !== undefined) {
-      this.pause();
-      this.resume();
-    }
+    const isRunning = this.#since !== undefined;
+    this.pause();
+    const sliceCpu = { processUs: this.#processUs, waitedUs: waitedUs - this.#waitedUs };
+    this.#processUs = 0;
+    if (isRunning) this.resume();
     const workedMs = Math.max(0, this.#activeMs - (waitedUs - this.#waitedUs) / 1000);
     const busyShare = this.#elapsedMs > 0 ? workedMs / this.#elapsedMs : 0;
     this.#activeMs = 0;
@@ -166,9 +176,18 @@ class SliceProbe extends ThreadProbe {
     this.#waitedUs = waitedUs;
     const report = super.take(waitedUs, sleptMs);
     // Delays are sampled all the time, but are judged as a share of this load's time.
-    const loopDelaysMs = report.loopDelaysMs.filter((_, rank) => rank % this.#sides === 0);
-    return { ...report, busyShare, loopDelaysMs };
+    const loopDelaysMs = report.loopDelaysMs
+      .filter((_, rank) => rank % this.#sides === 0)
+      .map((ms) => ms - this.#blockedMs)
+      .filter((ms) => ms > 0);
+    this.#blockedMs = 0;
+    return { ...report, busyShare, loopDelaysMs, sliceCpu };
   }
+}
+
+function processCpuUs(): number {
+  const { user, system } = process.cpuUsage();
+  return user + system;
 }
 
 interface SliceTimes {

@@ -5,6 +5,8 @@ import type { LoadPlan, WindowReport } from '../load-plan.js';
 import { hostOf, type LoadHost, type LoadProbe } from '../load-threads.js';
 import type { LoadThread } from '../load-worker.js';
 import type { TimerLine } from '../precise-timer.js';
+import { type Baton, dropBaton, newBaton } from './baton.js';
+import type { SliceBatch } from './shared-thread.js';
 import type { SharedThreads, Slicing } from './shared-threads.js';
 
 interface SlicedLoadOptions {
@@ -13,7 +15,7 @@ interface SlicedLoadOptions {
   /** The number of loads that take turns. */
   sides: number;
   /** Receives each window at once. */
-  onWindow(window: WindowReport): void;
+  onWindow(thread: number, window: WindowReport): void;
 }
 
 interface ThreadState {
@@ -33,6 +35,8 @@ export class SlicedLoad {
   readonly #threads: ThreadState[] = [];
   readonly #withheld: Record<'ready' | 'finished', (() => void)[] | undefined> = { ready: [], finished: [] };
   #onChange = (): void => {};
+  #baton: Baton | undefined;
+  #cpuUs = 0;
 
   constructor(options: SlicedLoadOptions) {
     this.#options = options;
@@ -41,13 +45,17 @@ export class SlicedLoad {
     this.host = {
       ...local,
       sharedBy: options.sides,
-      watch: (own) => shareOf(local.watch(own), options.sides),
+      watch: (probing) => withCpu(local.watch(probing), () => this.#cpuUs),
     };
   }
 
   /** Resolves when every thread has connected to the store, or has failed to. */
   opened(): Promise<void> {
     return this.#until(({ state }) => state !== 'opening');
+  }
+
+  get hasEnded(): boolean {
+    return this.#threads.some(({ state }) => state === 'over');
   }
 
   /** Lets the run start. Resolves when its loops wait for their first slice. */
@@ -61,16 +69,47 @@ export class SlicedLoad {
    * slices often wakes on another core, which makes slices much noisier. Several threads must wait for each other.
    */
   static async run(turns: readonly Turn[]): Promise<void> {
-    if (turns.length === 0) return;
-    const { shared, threads } = turns[0]!.load.#options;
-    for (const batch of threads === 1 ? [turns] : turns.map((turn) => [turn])) {
-      const loads = [...new Set(batch.map(({ load }) => load))];
-      const slices = batch.map(({ load, untilMs }) => ({ id: load.#id, untilUs: untilMs * 1000 }));
-      for (const thread of loads.flatMap((load) => load.#threads))
-        if (thread.state === 'paused') thread.state = 'running';
-      for (let thread = 0; thread < threads; thread++) shared.startSlices(thread, slices);
-      await Promise.all(loads.map((load) => load.#until(isResting)));
+    const loads = [...new Set(turns.map(({ load }) => load))];
+    const areApart = new Set(loads.map((load) => load.#options.shared)).size > 1;
+    // A single round may have long slices, and a client's heartbeats must not be blocked for that long.
+    if (areApart && turns.length > loads.length && !loads.some((load) => load.hasEnded)) {
+      const baton = newBaton();
+      await Promise.all(loads.map((load) => load.#relay(turns, baton)));
+      return;
     }
+    const isOneThread = !areApart && loads.length > 0 && loads.every((load) => load.#options.threads === 1);
+    for (const batch of isOneThread ? [turns] : turns.map((turn) => [turn])) {
+      batch[0]!.load.#post({
+        slices: batch.map(({ load, untilMs }) => ({ id: load.#id, untilUs: untilMs * 1000 })),
+      });
+      await Promise.all([...new Set(batch.map(({ load }) => load))].map((load) => load.#untilPaused()));
+    }
+  }
+
+  /** Runs this load's share of the turns on threads of its own. */
+  #relay(turns: readonly Turn[], baton: Baton): Promise<void> {
+    const slices: SliceBatch['slices'][number][] = [];
+    const counts: number[] = [];
+    let count = 0;
+    for (const { load, untilMs } of turns) {
+      if (load === this) {
+        slices.push({ id: this.#id, untilUs: untilMs * 1000 });
+        counts.push(count);
+      }
+      count += load.#options.threads;
+    }
+    this.#baton = baton;
+    this.#post({ slices, relay: { baton, counts: [...counts, count] } });
+    return this.#untilPaused();
+  }
+
+  #post(batch: SliceBatch): void {
+    for (const thread of this.#threads.keys()) this.#options.shared.startSlices(thread, batch);
+  }
+
+  #untilPaused(): Promise<void> {
+    for (const thread of this.#threads) if (thread.state === 'paused') thread.state = 'running';
+    return this.#until(isResting);
   }
 
   /** Lets the run finish. */
@@ -96,7 +135,7 @@ export class SlicedLoad {
   #open(plan: LoadPlan, line: TimerLine | undefined): LoadThread {
     const { shared, sides, onWindow } = this.#options;
     const thread: ThreadState = { state: 'opening' };
-    this.#threads.push(thread);
+    const index = this.#threads.push(thread) - 1;
     const onEvent: Slicing['onEvent'] = (event, deliver) => {
       if (event.kind === 'paused') {
         if (thread.state !== 'over') thread.state = 'paused';
@@ -105,9 +144,11 @@ export class SlicedLoad {
         this.#afterRelease('ready', deliver);
       } else if (event.kind === 'finished' || event.kind === 'exit') {
         thread.state = 'over';
+        if (this.#baton !== undefined) dropBaton(this.#baton);
         this.#afterRelease('finished', deliver);
       } else if (event.kind === 'window') {
-        onWindow(event);
+        if (index === 0) this.#cpuUs += event.thread.sliceCpu?.processUs ?? 0;
+        onWindow(index, event);
         this.#afterRelease('finished', deliver);
       } else {
         deliver();
@@ -122,13 +163,13 @@ export class SlicedLoad {
   }
 }
 
-/** The process works for all loads, so each is charged an equal share of its CPU time. */
-function shareOf(probe: LoadProbe, sides: number): LoadProbe {
+/** The process works for all loads, so each is charged only the CPU time during its own slices. */
+function withCpu(probe: LoadProbe, cpuUs: () => number): LoadProbe {
   return {
     start: (startedMs) => probe.start(startedMs),
     stop: async () => {
       const totals = await probe.stop();
-      return { ...totals, cpuUs: totals.cpuUs / sides };
+      return { ...totals, cpuUs: cpuUs() };
     },
   };
 }

@@ -5,15 +5,7 @@
 // All values are logarithms of ratios, with their sign chosen so that a positive value is a regression.
 import { type Interval, meanInterval } from '../significance.js';
 import { type Summary, samplesNeeded, sequenceInterval, summarize } from './confidence-sequence.js';
-
-export interface PairedSamples {
-  /** The regression in short slices, for each pair. */
-  readonly regressions: readonly number[];
-  /** How much larger the regression was in long slices than in short ones, for the pairs that had both. */
-  readonly byLength?: readonly number[] | undefined;
-  /** How much more CPU time the side used outside its slices than the baseline did, per time in slices. */
-  readonly outside?: readonly number[] | undefined;
-}
+import { deferredWorkLimits, materialBias, type PairedSamples } from './deferred-work.js';
 
 export interface DecisionRules {
   /** A larger regression fails. */
@@ -37,20 +29,7 @@ export type Decision = { readonly summary: Summary; readonly interval: Interval 
 /** Fewer pairs say too little about how much pairs differ. */
 export const pairsMin = 6;
 
-/** A bias matters from this share of the tolerance or of the effect, and never below `biasMin`. */
-const biasShare = { ofTolerance: 0.5, ofEffect: 0.2 };
-const biasMin = 0.01;
-
-/**
- * A pass needs evidence, and not only a lack of it: the long slices must rule out that the short ones hide a
- * regression of this size, or of twice the tolerance. They are too noisy to rule out much less.
- */
-const hiddenMax = 0.15;
-/**
- * The levels of the ordinary intervals that delay a decision, whose ends are one-sided 90% and 99% bounds. If the
- * stores' processes are unseen, long slices are the only guard against deferred work.
- */
-const suspicionConfidence = { seen: 0.8, unseen: 0.98 };
+const { hiddenMax, suspicionConfidence } = deferredWorkLimits.compare;
 
 export function decideEffect(samples: PairedSamples, rules: DecisionRules): Decision {
   const seen = summarize(samples.regressions);
@@ -82,11 +61,6 @@ export function decideEffect(samples: PairedSamples, rules: DecisionRules): Deci
     if (couldExplain) return { ...found, state: 'suspect', bias, size: own.mean };
   }
   return { ...found, state };
-}
-
-/** Returns the size from which a bias could change a decision. */
-export function materialBias(tolerance: number, effect: number): number {
-  return Math.max(biasMin, biasShare.ofTolerance * tolerance, biasShare.ofEffect * Math.abs(effect));
 }
 
 function stateOf({ low, high }: Interval, rules: DecisionRules): 'passed' | 'failed' | 'open' {

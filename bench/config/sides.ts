@@ -1,0 +1,84 @@
+// A side is a store, and a driver with its options. `run` and `search` measure one, and `compare` and `sweep` several.
+import { existsSync } from 'node:fs';
+import { basename, extname } from 'node:path';
+import { ConfigurationError } from '../../platform/configuration-error.js';
+import type { BenchFlags } from './flags.js';
+
+/** The flags of a command in which `--driver` may be repeated. */
+export type WithSides<Flags> = Omit<Flags, 'driver'> & { driver?: string | string[] | undefined };
+
+interface DriverSpec {
+  readonly label: string;
+  readonly driver: string;
+  readonly options: readonly string[];
+}
+
+export interface SideSpec {
+  /** Each is undefined if the side leaves it to the configuration. */
+  readonly store: string | undefined;
+  readonly driver: DriverSpec | undefined;
+  /** Undefined if there is neither a store nor a second driver. */
+  readonly label: string | undefined;
+}
+
+/** Parses `[LABEL=]NAME|PATH [OPTION=VALUE...]`. The path of an existing file is never split. */
+export function parseDriverSpec(text: string): DriverSpec {
+  const parts = existsSync(text) ? null : /^(?:([^\s=/\\]+)=)?(.+?)((?:\s+[\w.-]+=\S*)*)\s*$/s.exec(text);
+  const [, label, driver = text, options = ''] = parts ?? [];
+  return { label: label ?? basename(driver, extname(driver)), driver, options: options.match(/\S+/g) ?? [] };
+}
+
+/** Combines every store with every driver, unless both have the same labels, in which case they pair up. */
+export function sidesOf(
+  stores: readonly { readonly spec: string; readonly label: string }[],
+  given: WithSides<object>['driver'],
+): SideSpec[] {
+  const drivers = [given ?? []].flat().map(parseDriverSpec);
+  if (drivers.length < 2)
+    return (stores.length === 0 ? [undefined] : stores).map((store) => ({
+      store: store?.spec,
+      driver: drivers[0],
+      label: store?.label,
+    }));
+  const repeated = drivers.find(({ label }, at) => drivers.findIndex((other) => other.label === label) < at);
+  if (repeated !== undefined) {
+    const message = `two drivers are called "${repeated.label}"; give each a label, as in --driver old=./base/driver.ts --driver new=./driver.ts`;
+    throw new ConfigurationError([{ path: '--driver', message }]);
+  }
+  if (stores.length < 2)
+    return drivers.map((driver) => ({ store: stores[0]?.spec, driver, label: driver.label }));
+  const arePaired =
+    stores.length === drivers.length &&
+    drivers.every((driver) => stores.some(({ label }) => label === driver.label));
+  return stores.flatMap(({ spec, label }) =>
+    drivers
+      .filter((driver) => !arePaired || driver.label === label)
+      .map((driver) => ({ store: spec, driver, label: arePaired ? label : `${label}+${driver.label}` })),
+  );
+}
+
+/** Returns the flags of one side's runs. Its own options override those of `--driver-option`. */
+export function sideFlags(shared: BenchFlags, { store, driver }: Partial<SideSpec>): BenchFlags {
+  return {
+    ...shared,
+    ...(store !== undefined && { store: [store] }),
+    ...(driver !== undefined && { driver: driver.driver }),
+    ...(driver?.options[0] !== undefined && {
+      driverOption: [...(shared.driverOption ?? []), ...driver.options],
+    }),
+  };
+}
+
+/** Whether the sides are different drivers for one store. */
+export function areClients(sides: readonly SideSpec[]): boolean {
+  return (
+    sides.some(({ driver }) => driver !== sides[0]!.driver) &&
+    sides.every(({ store }) => store === sides[0]!.store)
+  );
+}
+
+/** All sides get the same connection mode, because the drivers' defaults would otherwise decide many comparisons. */
+export const fairDefaults = { raw: false, connections: 'per-worker' } as const;
+
+/** Busy-polling would hide the CPU time of the clients that are compared. */
+export const clientDefaults = { busyPoll: false } as const;

@@ -1,0 +1,132 @@
+// Reads and checks the command line of `rkv bench compare`.
+import { statSync } from 'node:fs';
+import { parseDurationMs } from '../../../platform/numbers.js';
+import { resolveCurrent } from '../../../results/current-run.js';
+import { type FlagName, flagNames, flagOf, flagText, type RunArguments } from '../../config/flags.js';
+import type { WithSides } from '../../config/sides.js';
+import type { Metric } from '../../statistics/index.js';
+import { ArgumentReader } from '../read-arguments.js';
+
+export interface CompareArguments extends WithSides<RunArguments> {
+  sides?: string[] | undefined;
+  metric?: string[] | undefined;
+  method?: string | undefined;
+  maxTime?: string | undefined;
+  pairs?: string | undefined;
+  noisePairs?: string | undefined;
+  confidence: string;
+  tolerance?: string | undefined;
+  markdown: boolean;
+  chart?: string | undefined;
+}
+
+export type CompareLine = Partial<CompareArguments>;
+
+export const defaultConfidence = '0.95';
+const methods = ['slices', 'runs'] as const;
+
+/** An undefined setting was not given. */
+export interface CompareSettings {
+  readonly method: (typeof methods)[number] | undefined;
+  readonly metrics: readonly Metric[] | undefined;
+  readonly pairs: number | undefined;
+  readonly noisePairs: number | undefined;
+  readonly maxTimeMs: number | undefined;
+  readonly confidence: number;
+  readonly tolerance: number | undefined;
+  readonly strict: boolean;
+}
+
+/** The flags of `bench run` that do not describe the load, and that a comparison follows. */
+const outputFlags: readonly FlagName[] = ['charts', 'json', 'quiet', 'strict', 'junit'];
+/** A comparison would ignore the output of these. */
+export const refusedFlags = flagNames.filter(
+  (name) => flagOf(name).key === null && name !== 'config' && !outputFlags.includes(name),
+);
+
+/** `paths` are the sides that are files or folders. URLs become `--store`. Throws a ConfigurationError. */
+export function readCompareLine(written: CompareLine): {
+  given: CompareLine;
+  paths: string[];
+  settings: CompareSettings;
+} {
+  const { sides = [], store = [] } = written;
+  const areUrls =
+    sides.length > 0 && store.length === 0 && sides.every((side) => /^[a-z][\w+.-]*:\/\//i.test(side));
+  const given = areUrls ? { ...written, store: sides } : written;
+  const paths = areUrls ? [] : sides;
+  return { given, paths, settings: readSettings(given, paths) };
+}
+
+/** Returns the flags of `bench run` that the user set. */
+function givenFlags(given: CompareLine): FlagName[] {
+  return flagNames.filter((name) => given[name] !== undefined && given[name] !== flagOf(name).default);
+}
+
+function readSettings(given: CompareLine, paths: readonly string[]): CompareSettings {
+  const reader = new ArgumentReader();
+  checkSides(reader, given, paths);
+  const metrics = given.metric?.map((name) => reader.metric(name, '--metric'));
+  const count = (value: string | undefined, flag: string, min: number): number | undefined =>
+    value === undefined
+      ? undefined
+      : reader.number(value, flag, { min, max: 1000, isWhole: true, example: '10' });
+  const maxTimeMs = given.maxTime === undefined ? undefined : parseDurationMs(String(given.maxTime));
+  if (typeof maxTimeMs === 'string' || maxTimeMs === 0)
+    reader.reject('--max-time', `"${given.maxTime}" is not a duration above zero; use for example 10m`);
+  const settings = {
+    method: methods.find((method) => method === given.method),
+    // A repeated metric would count twice in the adjustment for multiple tests.
+    metrics: metrics && [...new Map(metrics.map((metric) => [metric.name, metric])).values()],
+    pairs: count(given.pairs, '--pairs', 2),
+    noisePairs: count(given.noisePairs, '--noise-pairs', 0),
+    maxTimeMs: maxTimeMs as number | undefined,
+    confidence: Number(given.confidence ?? defaultConfidence),
+    tolerance: given.tolerance === undefined ? undefined : reader.percentage(given.tolerance, '--tolerance'),
+    strict: given.strict === true,
+  };
+  if (settings.method !== given.method) reader.reject('--method', `"${given.method}" is not slices or runs`);
+  if (settings.method === 'slices' && (given.pairs ?? given.noisePairs) !== undefined)
+    reader.reject(
+      '--method',
+      'slices continue until they are decided; replace --pairs and --noise-pairs with --max-time',
+    );
+  if (!(settings.confidence >= 0.5 && settings.confidence < 1))
+    reader.reject(
+      '--confidence',
+      `"${given.confidence}" is not a number from 0.5 to below 1; use for example 0.95`,
+    );
+  reader.done();
+  return settings;
+}
+
+function checkSides(reader: ArgumentReader, given: CompareLine, paths: readonly string[]): void {
+  const drivers = [given.driver ?? []].flat().length;
+  if (
+    Math.max(paths.length, given.store?.length ?? 0, drivers) < 2 &&
+    !(paths.length > 0 && given.store !== undefined)
+  )
+    reader.reject(
+      'compare',
+      'expected at least two runs or configurations, for example --store old=./old/redis-server --store new=redis, or results/a results/b',
+    );
+  const areFolders = paths.some(isFolder);
+  for (const name of givenFlags(given)) {
+    if (refusedFlags.includes(name))
+      reader.reject(flagText(name), 'applies to a single run; use rkv bench run');
+    else if (
+      paths.length > 0 &&
+      (name === 'store' || name === 'config' || (name === 'driver' && drivers > 1))
+    )
+      reader.reject(
+        flagText(name),
+        'cannot be combined with files or folders as sides; use --store or --driver for every side',
+      );
+    else if (areFolders && ![...outputFlags, 'duration', 'results'].includes(name))
+      reader.reject(flagText(name), 'cannot change runs that were already measured; remove it');
+  }
+}
+
+export function isFolder(path: string): boolean {
+  return statSync(resolveCurrent(path), { throwIfNoEntry: false })?.isDirectory() === true;
+}

@@ -1,0 +1,48 @@
+// An in-process store shares its thread with rkv, whose own time per operation dilutes a difference between two
+// stores. The tolerance is meant for the store's part of that time, so the measured total gets a smaller one.
+import { isLatency } from '../../../results/metrics.js';
+import type { Results } from '../../../results/schema.js';
+import { type Metric, mean } from '../../statistics/index.js';
+import { defaultMargin, type OwnCost } from './comparison.js';
+
+/** Stands in for a cost that was not measured. It is several times the usual one. */
+const ownNsMax = 3000;
+/** rkv's cost is only an estimate, so it lowers the limit for a failure to no less than this share. */
+const failingShareMin = 0.5;
+
+/** Returns undefined unless the baseline is in-process, and runs at full speed. */
+export function ownCostOf(sides: readonly (readonly Results[])[]): OwnCost | undefined {
+  const isDiluted = ({ inProcess, config, total }: Results): boolean =>
+    inProcess !== undefined && config.mode === 'max' && !config.thinkTime && total.ok > 0;
+  if (sides.some((runs) => runs.length === 0) || !sides[0]!.every(isDiluted)) return undefined;
+  const measured = sides.flat().flatMap(({ inProcess }) => inProcess?.ownNsPerOp ?? []);
+  const logNs = ({ config, total }: Results): number => Math.log((config.threads * 1e9) / total.opsPerSecond);
+  return {
+    totalNs: sides.map((runs) => Math.exp(mean(runs.map(logNs)))),
+    ownNs: measured.sort((a, b) => a - b)[measured.length >> 1] ?? null,
+  };
+}
+
+export interface Margins {
+  /** A larger regression fails. */
+  readonly failsAbove: number;
+  /** A metric passes if a regression above this is ruled out. */
+  readonly passesUpTo: number;
+  /** The store's share of what the metric measures. */
+  readonly storeShare: number;
+}
+
+export function marginsOf(
+  { statistic }: Metric,
+  tolerance: number | undefined,
+  cost: OwnCost | undefined,
+): Margins {
+  const isDiluted = cost !== undefined && (statistic === 'rate' || isLatency(statistic));
+  const storeShare = isDiluted ? Math.max(0, 1 - (cost.ownNs ?? ownNsMax) / cost.totalNs[0]!) : 1;
+  const isKnown = statistic === 'rate' && cost?.ownNs != null;
+  return {
+    failsAbove: (tolerance ?? 0) * (isKnown ? Math.max(failingShareMin, storeShare) : 1),
+    passesUpTo: (tolerance ?? defaultMargin) * storeShare,
+    storeShare,
+  };
+}

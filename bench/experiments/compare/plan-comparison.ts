@@ -1,0 +1,73 @@
+// Resolves the command line of a measured comparison to its method, its gate and the plans of its sides. It starts nothing.
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import type { Metric } from '../../statistics/index.js';
+import { sliceObstacle, uninterruptedReason } from '../paired/slice-obstacle.js';
+import { defaultDurationMs } from '../paired/timetable.js';
+import { type CompareLine, type CompareSettings, readCompareLine } from './compare-line.js';
+import { chooseGate, classicMetrics, type Gate } from './comparison-gate.js';
+import { type PlannedSide, planSides } from './comparison-sides.js';
+
+export const wholeRunDefaults = { pairs: 10, noisePairs: 4, durationMs: 5000 };
+
+export interface ComparisonPlan {
+  readonly settings: CompareSettings;
+  readonly method: 'slices' | 'runs';
+  /** Why rkv chose whole runs. */
+  readonly reason: string | undefined;
+  readonly sides: readonly PlannedSide[];
+  /** The sides for whole runs, to which slices can fall back. */
+  readonly wholeSides: readonly PlannedSide[];
+  readonly noisePairs: number;
+  /** The gate if every metric can be measured. */
+  readonly gate: Gate;
+  gateOf(isMeasured: (metric: Metric) => boolean): Gate;
+}
+
+/** Rejects with a ConfigurationError. */
+export async function planComparison(line: CompareLine): Promise<ComparisonPlan> {
+  const { given, paths: files, settings } = readCompareLine(line);
+  const { method, metrics, maxTimeMs } = settings;
+  const { sides, subject } = await planSides(files, given);
+  const short = withDuration(sides, defaultDurationMs(sides));
+  const asksForRuns = method === 'runs' || (settings.pairs ?? settings.noisePairs) !== undefined;
+  const obstacle = asksForRuns ? undefined : sliceObstacle(short);
+  if (method === 'slices' && obstacle?.canBeOverruled === false) {
+    const message = `slices do not apply, because ${obstacle.reason}; use --method runs`;
+    throw new ConfigurationError([{ path: '--method', message }]);
+  }
+  // Files keep the gate and the duration that they had before there were slices, unless the user asks for a quick answer.
+  const areFiles = files.length > 0;
+  const sliced = areFiles && (method ?? maxTimeMs) === undefined ? sides : short;
+  const isFree = !asksForRuns && method === undefined;
+  const reason = isFree
+    ? ((obstacle ?? sliceObstacle(sliced))?.reason ?? uninterruptedReason(sides))
+    : undefined;
+  const isSliced = !asksForRuns && reason === undefined;
+  const wholeSides =
+    areFiles && (sliced === sides || !isSliced) ? sides : withDuration(sides, wholeRunDefaults.durationMs);
+  const gateOf: ComparisonPlan['gateOf'] = (isMeasured) => {
+    const gate = chooseGate(
+      metrics ?? (areFiles ? classicMetrics : undefined),
+      sides[0]!.plan,
+      isMeasured,
+      subject,
+    );
+    return areFiles && !isSliced && metrics !== undefined ? { ...gate, reported: [] } : gate;
+  };
+  return {
+    settings,
+    method: isSliced ? 'slices' : 'runs',
+    reason,
+    sides: isSliced ? sliced : wholeSides,
+    wholeSides,
+    noisePairs:
+      settings.noisePairs ??
+      (areFiles && !isSliced && maxTimeMs === undefined ? wholeRunDefaults.noisePairs : 0),
+    gate: gateOf(() => true),
+    gateOf,
+  };
+}
+
+function withDuration(sides: readonly PlannedSide[], durationMs: number): PlannedSide[] {
+  return sides.map((side) => (side.hasOwnDuration ? side : { ...side, plan: { ...side.plan, durationMs } }));
+}

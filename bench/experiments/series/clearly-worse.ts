@@ -1,0 +1,119 @@
+// Looks for what the totals hide: an operation, a group, a tail or memory that is clearly worse. All of these tests
+// share a fifth of the allowed error rate, so that equal stores stay quiet however much is measured.
+import { formatChange } from '../../../results/findings.js';
+import type { Results } from '../../../results/schema.js';
+import {
+  formatMetric,
+  isHigherBetter,
+  type Metric,
+  metricValue,
+  parseMetric,
+  tooFewOperations,
+  unitOf,
+} from '../../statistics/metric.js';
+import { mean, meanInterval, pooledInterval } from '../../statistics/significance.js';
+
+/** The metrics of one run, by name. */
+export type Details = Readonly<Record<string, number>>;
+
+export interface Worse {
+  readonly metric: Metric;
+  /** The geometric means of the reference and of the side. */
+  readonly a: number;
+  readonly b: number;
+}
+
+interface WorseRules {
+  readonly confidence: number;
+  readonly tolerance?: number | undefined;
+  /** Whether run i of the side was measured together with run i of the reference. */
+  readonly isPaired?: boolean;
+  /** The names of metrics that are judged elsewhere. */
+  readonly skipped?: readonly string[];
+}
+
+const errorShare = 0.2;
+/** Two processes of the same program can differ by this much in every run. */
+const changeMin = 0.1;
+/** Latencies are recorded in whole microseconds. */
+const latencyGapMsMin = 0.002;
+const latencies = ['p50', 'p99', 'p999', 'max'];
+const costs = ['store_cpu_us_per_op', 'store_bytes_per_key', 'store_rss_bytes', 'client_cpu_us_per_op'];
+
+export function detailsOf(results: Results): Details {
+  const { groups = [], operations } = results;
+  const names = Object.keys(operations);
+  const scopes = [
+    ...groups.filter((group) => group.operations.length > 1).map(({ name }) => name),
+    ...(names.length > 1 ? names : []),
+  ];
+  const metrics = [
+    'rate',
+    ...latencies,
+    ...groups.map(({ name }) => `${name}.rate`),
+    ...scopes.flatMap((scope) => [`${scope}.p50`, `${scope}.p99`]),
+    // The built-in drivers busy-poll, so their CPU time only follows the store's latency.
+    ...costs.filter(
+      (name) => name.startsWith('store') || (results.config.busyPoll === false && !results.inProcess),
+    ),
+  ];
+  return Object.fromEntries(
+    metrics.map(parseMetric).flatMap((metric) => {
+      if (typeof metric === 'string') return [];
+      const value = metricValue(results, metric);
+      // The median of a rare operation is noisy but not biased, and the noise shows between runs.
+      const isKnown = metric.statistic === 'p50' || tooFewOperations(results, metric) === undefined;
+      return typeof value === 'number' && value > 0 && isKnown ? [[metric.name, value]] : [];
+    }),
+  );
+}
+
+/** Returns the metrics in which `side` is clearly worse, leaving out those that only repeat an earlier one. */
+export function clearlyWorse(
+  reference: readonly Details[],
+  side: readonly Details[],
+  rules: WorseRules,
+): Worse[] {
+  const names = [...new Set(reference.flatMap(Object.keys))].filter((name) => !rules.skipped?.includes(name));
+  const confidence = 1 - (2 * errorShare * (1 - rules.confidence)) / names.length;
+  const logsOf = (runs: readonly Details[], name: string): number[] =>
+    runs.map((run) => Math.log(run[name] ?? Number.NaN));
+  const speed = Math.exp(mean(logsOf(side, 'rate')) - mean(logsOf(reference, 'rate'))) || 1;
+  const found = names.flatMap((name): Worse[] => {
+    const metric = parseMetric(name) as Metric;
+    const [before, after] = [logsOf(reference, name), logsOf(side, name)];
+    const [left, right] = [before.filter(Number.isFinite), after.filter(Number.isFinite)];
+    const worse = { metric, a: Math.exp(mean(left)), b: Math.exp(mean(right)) };
+    if (!isMaterial(worse, speed, rules.tolerance)) return [];
+    const { low, high } = rules.isPaired
+      ? meanInterval(after.map((value, at) => value - before[at]!).filter(Number.isFinite), confidence)
+      : pooledInterval(left, right, confidence);
+    return (isHigherBetter(metric) ? high < 0 : low > 0) ? [worse] : [];
+  });
+  return found.filter((one, at) => !found.slice(0, at).some((earlier) => explains(earlier, one)));
+}
+
+function isMaterial({ metric, a, b }: Worse, speed: number, tolerance = 0): boolean {
+  if (unitOf(metric.statistic) === 'ms' && b - a < latencyGapMsMin) return false;
+  // A faster store may have been given more keys.
+  const expected = metric.statistic === 'store_rss_bytes' ? a * Math.max(1, speed) : a;
+  return (isHigherBetter(metric) ? 1 - b / a : b / expected - 1) > Math.max(changeMin, tolerance);
+}
+
+/** A higher percentile, or a part of a load, is news only if it changed this many times as much as the rest. */
+const newsFactor = 1.5;
+
+function explains(earlier: Worse, { metric, a, b }: Worse): boolean {
+  const { operation, statistic } = earlier.metric;
+  const isWithin = operation === null || `${metric.operation}.`.startsWith(`${operation}.`);
+  const isAlike =
+    unitOf(statistic) === unitOf(metric.statistic) &&
+    latencies.indexOf(statistic) <= latencies.indexOf(metric.statistic);
+  const factor = (ratio: number): number => Math.max(ratio, 1 / ratio);
+  return isWithin && isAlike && factor(b / a) < newsFactor * factor(earlier.b / earlier.a);
+}
+
+/** Returns text such as `12 ms against 2 ms (+500%)`. */
+export function worseText({ metric: { statistic }, a, b }: Worse): string {
+  return `${formatMetric(b, statistic)} against ${formatMetric(a, statistic)} (${formatChange(b / a - 1)})`;
+}

@@ -1,0 +1,57 @@
+// Carries the conclusions of single runs into a comparison: their thresholds, guarantees and deliveries, and whether
+// the store kept working. No statistics are needed to blame a side for what never happened to the baseline.
+
+import { ExitCode } from '../../../platform/exit-codes.js';
+import type { Check } from '../../../results/checks.js';
+import { counted } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
+import { conclusionOf } from '../../judge/conclude-run.js';
+import { limits } from '../../judge/limits.js';
+import { flawsOf } from '../../judge/run-flaws.js';
+
+type OwnCheck = Pick<Check, 'name' | 'outcome' | 'reason' | 'exitCode'>;
+
+/** Returns one check for each that the candidate's runs had to pass. */
+export function ownChecks(baseline: readonly Results[], candidate: readonly Results[]): OwnCheck[] {
+  const [before, after] = [baseline.flatMap(checksOf), candidate.flatMap(checksOf)];
+  return [...new Set(after.map(({ name }) => name))].map((name) => {
+    const having = (outcome: Check['outcome'], checks = after): Check[] =>
+      checks.filter((check) => check.name === name && check.outcome === outcome);
+    const reasonOf = (some: readonly Check[]): string =>
+      candidate.length === 1
+        ? some[0]!.reason
+        : `${some[0]!.reason} (${some.length} of ${counted(candidate.length, 'run')})`;
+    const [failed, open] = [having('failed'), having('inconclusive')];
+    if (failed.length > 0)
+      return having('failed', before).length === 0
+        ? { name, outcome: 'failed', reason: reasonOf(failed) }
+        : { name, outcome: 'inconclusive', reason: `${reasonOf(failed)}, and the baseline failed too` };
+    // Noise leaves a threshold open now and then, and the other runs make up for that.
+    const openMax = open[0]?.kind === 'threshold' ? having('passed').length : 0;
+    // A doubt about the data that only the candidate raises must not slip through a gate without --strict.
+    const isNew = open[0]?.kind === 'guarantee' && having('passed', before).length === baseline.length;
+    return open.length > openMax
+      ? {
+          name,
+          outcome: 'inconclusive',
+          reason: reasonOf(open),
+          ...(isNew && { exitCode: ExitCode.inconclusive }),
+        }
+      : { name, outcome: 'passed', reason: `met in ${counted(having('passed').length, 'run')}` };
+  });
+}
+
+function checksOf(results: Results): Check[] {
+  const asked = conclusionOf(results).checks.filter(({ kind, required, outcome }) =>
+    kind === 'run' ? outcome === 'failed' : required && ['threshold', 'guarantee', 'recovery'].includes(kind),
+  );
+  const reason = breakdownOf(results);
+  if (reason === undefined) return asked;
+  return [{ kind: 'run', name: 'availability', outcome: 'failed', reason, required: true }, ...asked];
+}
+
+/** Says how the store crashed or stopped answering in a run without faults, or returns undefined. */
+export function breakdownOf(results: Results): string | undefined {
+  if ((results.faults ?? []).length > 0) return undefined;
+  return flawsOf(results, limits.comparison).find(({ code }) => code === 'outage')?.problem;
+}

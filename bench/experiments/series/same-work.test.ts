@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest';
+import type { OperationStatistics, Results } from '../../../results/schema.js';
+import { Xoshiro128 } from '../../statistics/random/index.js';
+import { syntheticRun, syntheticStatistics } from '../compare/testing/synthetic-runs.js';
+import { shortfallOf } from '../search/trial-shortfall.js';
+import { analyzeSweep } from '../sweep/analyze-sweep.js';
+import { measuredRow } from '../sweep/run-row.js';
+import { syntheticSweep } from '../sweep/testing/synthetic-sweep.js';
+import { lessWork, workOf } from './same-work.js';
+
+const generators = { keyGenerator: ['uniform_int', 1000], valueGenerator: ['fixed_bin', 100] };
+const mixOf = (...names: string[]) => names.map((name) => ({ name, weight: 1 }));
+
+function runOf(changes: Partial<OperationStatistics>, settings: Partial<Results['config']> = {}): Results {
+  const total = { ...syntheticStatistics({}), ...changes };
+  const config = {
+    ...syntheticRun().config,
+    ...generators,
+    preload: generators,
+    operations: mixOf('get', 'put'),
+    ...settings,
+  };
+  return syntheticRun({}, { total, operations: { get: total }, config });
+}
+
+const intact = runOf({ returnedBytes: 10_000_000 });
+const less = (a: Results[], b: Results[]) => lessWork(a.map(workOf), b.map(workOf));
+
+test.each<[Partial<OperationStatistics>, RegExp]>([
+  [{ missing: 2000 }, /get missed 2% of its reads/],
+  [{ lookups: 1_000_000, lookupMisses: 500_000 }, /get missed 50% of its reads/],
+  [{ returnedBytes: 0 }, /get got values of 0 B/],
+  [{ returnedBytes: 5_000_000 }, /get got values of 50 B/],
+])('a store that returns %j is noticed, and cannot lead a sweep', (changes, text) => {
+  const broken = runOf({ ...changes, opsPerSecond: 2000 });
+  expect(less([intact], [broken])).toMatch(text);
+  expect(less([broken], [intact])).toBeUndefined();
+  expect(shortfallOf(broken)).toMatch(text);
+  const { answer } = analyzeSweep(
+    syntheticSweep({
+      stores: ['a', 'b'],
+      run: ({ store }) => measuredRow(store === 'a' ? intact : broken, ''),
+    }),
+  );
+  expect(answer[0]).toMatch(text);
+  expect(answer.join()).not.toContain('b leads');
+});
+
+test('unknown sizes and smaller values that were asked for are no shortfall', () => {
+  expect(shortfallOf(intact)).toBeUndefined();
+  expect(less([intact], [runOf({})])).toBeUndefined();
+  expect(
+    less([intact], [runOf({ returnedBytes: 1_000_000 }, { valueGenerator: ['fixed_bin', 10] })]),
+  ).toBeUndefined();
+});
+
+test('a store that fills up more slowly is not blamed, but one that drops writes is', () => {
+  const random = new Xoshiro128([1, 2, 3]);
+  const simulated = (reads: number, keptOneIn = 1): Results[] =>
+    Array.from({ length: 6 }, () => {
+      const stored = new Uint8Array(1000);
+      let missing = 0;
+      for (let at = 0; at < reads; at++) {
+        if (at % keptOneIn === 0) stored[random.next() % 1000] = 1;
+        missing += 1 - stored[random.next() % 1000]!;
+      }
+      return runOf({ ok: reads, missing }, { preload: undefined });
+    });
+  const sizes = [100, 1000, 1500, 20_000];
+  for (const a of sizes) for (const b of sizes) expect(less(simulated(a), simulated(b))).toBeUndefined();
+  expect(less(simulated(5000), simulated(4800, 2))).toContain('missed');
+});

@@ -1,0 +1,177 @@
+// Decides whether one side clearly returned less than another: more misses, shorter values or fewer messages. Such a
+// side did less work, so its speed proves nothing. A difference that the sides' speeds can explain does not count.
+import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { percent } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
+import type { Work } from '../../../results/sweep-work.js';
+import { formatBytes } from '../../../results/text/formats.js';
+import { mean, pooledInterval, proportionInterval } from '../../statistics/significance.js';
+
+type Part = Work['parts'][number];
+
+/** A series makes many of these tests, and a false alarm fails it. */
+const confidence = 0.999;
+/** Smaller differences do not change the work: a tenth of the misses, hits or bytes, or one read in a thousand. */
+const gapMin = { relative: 0.1, ofAllReads: 0.001 };
+/** A gap of this many times the minimum needs no estimate of the noise, if every run shows it. */
+const evidentFactor = 4;
+/** Drivers disagree about whether these report a missing key. */
+const writes = ['put', 'delete', 'cas', 'connect', 'deliver'];
+const keepingKeys = ['get', 'put', 'get_own_puts', 'get_or_put', 'cas', 'scan', 'connect', 'deliver'];
+
+/** A comparison asks again after every pair. */
+const knownWork = new WeakMap<Results, Work>();
+
+export function workOf(results: Results): Work {
+  const work = knownWork.get(results) ?? summarize(results);
+  knownWork.set(results, work);
+  return work;
+}
+
+function summarize(results: Results): Work {
+  const { config, total } = results;
+  const loads = config.groups === undefined ? [config] : Object.values(config.groups);
+  const planned = loads.flatMap(({ operations }) => operations);
+  const verbs = planned.flatMap(({ name, operation = name, command, steps }) => {
+    if (command !== undefined) return ['command'];
+    return steps?.flatMap((step) => ('operation' in step ? step.operation : [])) ?? [operation];
+  });
+  const hasOtherValues = loads.some(
+    ({ preload, valueGenerator, operations }) =>
+      preload !== undefined &&
+      operations.some(
+        (one) => !isDeepStrictEqual(one.valueGenerator ?? valueGenerator, preload.valueGenerator),
+      ),
+  );
+  const data = loads.map((load) => [
+    load.operations.map(({ name, weight, keyGenerator, valueGenerator, outcomes }) => [
+      name,
+      weight,
+      keyGenerator,
+      valueGenerator,
+      outcomes,
+    ]),
+    [load.keyGenerator, load.valueGenerator, load.preload?.keyGenerator, load.preload?.valueGenerator],
+    [load.ttlMs, load.outcomes, load.trace?.sha256],
+  ]);
+  return {
+    dataHash: hashOf([data, config.faults]),
+    commandsHash: hashOf(planned.map(({ command }) => command)),
+    operations: total.ok,
+    isPreloaded: loads.some(({ preload }) => preload !== undefined),
+    hasFaults: (config.faults ?? []).length > 0,
+    mayRemove: verbs.some((verb) => !keepingKeys.includes(verb)),
+    mayResize:
+      hasOtherValues || verbs.some((verb) => verb === 'scan' || ![...keepingKeys, 'delete'].includes(verb)),
+    parts: partsOf(results).filter(({ asked }) => asked > 0),
+  };
+}
+
+function partsOf({ config, operations, deliveries = [] }: Results): Part[] {
+  const sized = (bytes: number | undefined, count = 0) =>
+    bytes !== undefined && count > 0 && { meanBytes: bytes / count };
+  const reads = Object.entries(operations).flatMap(([name, statistics]): Part[] => {
+    const verb = config.operations.find((one) => one.name === name)?.operation ?? name.split('.').at(-1)!;
+    const { ok, missing, lookups: asked = ok, lookupMisses: missed = missing, returnedBytes } = statistics;
+    const found = asked - missed;
+    return writes.includes(verb)
+      ? []
+      : [{ name, kind: 'reads', asked, found, ...sized(returnedBytes, found) }];
+  });
+  const messages = deliveries.flatMap(({ group: name, counts }): Part[] => {
+    if (counts === null) return [];
+    const { returnedBytes, returnedValues } = operations[`${name}.deliver`] ?? {};
+    // A watch may skip a value that was overwritten, which a faster producer causes more often.
+    const asked = counts.expected - counts.skipped;
+    return [
+      { name, kind: 'messages', asked, found: counts.received, ...sized(returnedBytes, returnedValues) },
+    ];
+  });
+  return [...reads, ...messages];
+}
+
+function hashOf(settings: unknown): string {
+  return createHash('sha256').update(JSON.stringify(settings)).digest('hex').slice(0, 8);
+}
+
+interface Evidence {
+  /** The same part in each run of the reference and of the side. */
+  readonly a: readonly Part[];
+  readonly b: readonly Part[];
+  readonly load: Work;
+  /** The side's number of operations, divided by the reference's. */
+  readonly speed: number;
+}
+
+/**
+ * Says how `side` returned less than `reference`, as in `get missed 90% of its reads, against 0%`, or returns undefined.
+ * Runs that asked for different data are not compared.
+ */
+export function lessWork(
+  reference: readonly Work[],
+  side: readonly Work[],
+  { allowsMisses = false } = {},
+): string | undefined {
+  const [load] = reference;
+  const all = [...reference, ...side];
+  if (load === undefined || all.some(({ dataHash }) => dataHash !== load.dataHash)) return undefined;
+  const hasSameCommands = all.every(({ commandsHash }) => commandsHash === load.commandsHash);
+  const speed =
+    mean(side.map(({ operations }) => operations)) / mean(reference.map(({ operations }) => operations));
+  for (const name of new Set(reference.flatMap(({ parts }) => parts.map((part) => part.name)))) {
+    const partsIn = (runs: readonly Work[]): Part[] =>
+      runs.flatMap(({ parts }) => parts.filter((part) => part.name === name));
+    const evidence = { a: partsIn(reference), b: partsIn(side), load, speed };
+    if (evidence.b.length === 0) continue;
+    const shortfall =
+      (allowsMisses && evidence.a[0]!.kind === 'reads' ? undefined : fewerFound(evidence)) ??
+      (hasSameCommands ? shorterValues(evidence) : undefined);
+    if (shortfall !== undefined) return shortfall;
+  }
+  return undefined;
+}
+
+function fewerFound(evidence: Evidence): string | undefined {
+  const { a, b, load } = evidence;
+  const [before, after] = [missesOf(a), missesOf(b)];
+  const { name, kind } = a[0]!;
+  const isFlawless = before.share === 0 && !load.hasFaults && (load.isPreloaded || kind === 'messages');
+  const explained = kind === 'messages' || isFlawless ? before.high : missesAtSpeed(before.high, evidence);
+  const gap = Math.max(gapMin.ofAllReads, gapMin.relative * Math.min(before.share, 1 - before.share));
+  if (after.low <= explained + gap) return undefined;
+  if (!isFlawless && !exceeds(after.shares, before.shares, Math.max(gap, 0.02))) return undefined;
+  return `${name} missed ${percent(after.share)} of its ${kind}, against ${percent(before.share)}`;
+}
+
+function missesOf(parts: readonly Part[]) {
+  const asked = parts.reduce((sum, part) => sum + part.asked, 0);
+  const missed = parts.reduce((sum, part) => sum - part.found, asked);
+  const shares = parts.map((part) => 1 - part.found / part.asked);
+  return { share: missed / asked, shares, ...proportionInterval(missed, asked, confidence) };
+}
+
+/**
+ * Returns the largest share of misses that an intact store can have at the side's speed. A slower store has written
+ * fewer keys, and a faster one has removed more. The probability that a key is still untouched falls exponentially
+ * with the number of operations, so Jensen's inequality gives these bounds for any distribution of keys.
+ */
+function missesAtSpeed(share: number, { speed, load }: Evidence): number {
+  if (speed < 1) return share ** speed;
+  return load.mayRemove ? 1 - (1 - share) ** speed : share;
+}
+
+function shorterValues({ a, b, load, speed }: Evidence): string | undefined {
+  const sizesOf = (parts: readonly Part[]): number[] => parts.flatMap(({ meanBytes }) => meanBytes ?? []);
+  const [before, after] = [sizesOf(a), sizesOf(b)];
+  const explained = mean(before) * (load.mayResize ? Math.min(speed, 1 / speed) : 1);
+  if (!(mean(after) < (1 - gapMin.relative) * explained)) return undefined;
+  if (!exceeds(before, after, gapMin.relative * mean(before))) return undefined;
+  return `${a[0]!.name} got values of ${formatBytes(mean(after))}, against ${formatBytes(mean(before))}`;
+}
+
+/** Whether the runs in `higher` are above those in `lower` by more than the noise between runs. */
+function exceeds(higher: readonly number[], lower: readonly number[], gap: number): boolean {
+  const isEvident = Math.min(...higher) - Math.max(...lower) > evidentFactor * gap;
+  return isEvident || pooledInterval(lower, higher, confidence).low > 0;
+}

@@ -1,0 +1,57 @@
+// Ranks the stores of a sweep by what its table adds up or leaves out: each group, each operation, the far tail and memory.
+import { counted } from '../../../results/format.js';
+import { sweepMetrics } from '../../../results/metrics.js';
+import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
+import { pointName } from '../../../results/sweep-text.js';
+import { clearlyWorse, type Details, type Worse, worseText } from '../series/clearly-worse.js';
+import { isUsable } from './rank-stores.js';
+import { runsByPoint, type Shortfall } from './unequal-work.js';
+
+interface Finding extends Worse {
+  readonly point: number;
+  readonly store: string;
+  readonly rival: string;
+}
+
+const sentencesMax = 8;
+const inTable: readonly string[] = Object.values(sweepMetrics).map(({ statistic }) => statistic);
+
+/** Returns one paragraph, or none if the totals say everything. */
+export function detailsAnswer(sweep: MeasuredSweep, shortfalls: readonly Shortfall[]): string[] {
+  const sizeOf = ({ a, b }: Finding): number => Math.abs(Math.log(b / a));
+  const alike = new Map<string, Finding[]>();
+  for (const finding of findingsOf(sweep, shortfalls).sort((a, b) => sizeOf(b) - sizeOf(a))) {
+    const key = `${finding.metric.name} ${finding.store}`;
+    alike.set(key, [...(alike.get(key) ?? []), finding]);
+  }
+  const sentences = [...alike.values()].map((findings) => {
+    const { store, rival, metric, point } = findings[0]!;
+    const others = new Set(findings.map((finding) => finding.point)).size - 1;
+    const place = sweep.points.length === 1 ? '' : ` at ${pointName(sweep, point)}`;
+    const more = others === 0 ? '' : `, and trails at ${counted(others, 'other point')}`;
+    return `${store} trails ${rival} in ${metric.name}${place}, with ${worseText(findings[0]!)}${more}.`;
+  });
+  const left = sentences.splice(sentencesMax).length;
+  const rest = left === 0 ? '' : ` Not listed: ${counted(left, 'smaller difference')}.`;
+  return sentences.length === 0 ? [] : [`Beyond the totals: ${sentences.join(' ')}${rest}`];
+}
+
+function findingsOf(sweep: MeasuredSweep, shortfalls: readonly Shortfall[]): Finding[] {
+  const tests = sweep.points.length * sweep.stores.length * (sweep.stores.length - 1);
+  const confidence = 1 - (1 - sweep.confidence) / tests;
+  const detailsIn = (runs: readonly SweepRun[]): Details[] =>
+    runs.flatMap(({ details }) => (details ? [details] : []));
+  return runsByPoint(sweep).flatMap((cells, point) => {
+    const usable = cells.filter((runs) => runs.every(isUsable));
+    const fair = usable.filter(
+      ([run]) => !shortfalls.some((one) => one.point === point && one.store === run!.store),
+    );
+    return usable.flatMap((runs) =>
+      fair.flatMap((rival) =>
+        clearlyWorse(detailsIn(rival), detailsIn(runs), { confidence })
+          .filter(({ metric }) => !inTable.includes(metric.name))
+          .map((worse) => ({ ...worse, point, store: runs[0]!.store, rival: rival[0]!.store })),
+      ),
+    );
+  });
+}

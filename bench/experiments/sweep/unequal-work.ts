@@ -1,0 +1,49 @@
+// Finds the cells of a sweep whose speed does not count, because the store returned less than another or broke a promise.
+import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
+import { cellName } from '../../../results/sweep-text.js';
+import { lessWork } from '../series/same-work.js';
+
+/** Cells whose miss ratios differ by more than this do noticeably different work. */
+export const missGapMax = 0.05;
+
+export interface Shortfall {
+  readonly point: number;
+  readonly store: string;
+  /** A sentence without the final period. */
+  readonly text: string;
+}
+
+/** Returns the runs of each store at each point. */
+export function runsByPoint({
+  points,
+  stores,
+  runs,
+}: Pick<MeasuredSweep, 'points' | 'stores' | 'runs'>): SweepRun[][][] {
+  const cells = points.map(() => stores.map((): SweepRun[] => []));
+  for (const run of runs) cells[run.point]![stores.findIndex(({ label }) => label === run.store)]!.push(run);
+  return cells.map((rivals) => rivals.filter((cell) => cell.length > 0));
+}
+
+export function shortfallsOf(sweep: MeasuredSweep): Shortfall[] {
+  return runsByPoint(sweep).flatMap((rivals, point) =>
+    rivals.flatMap((cell) => {
+      const problem = rivals.length > 1 ? problemOf(cell, rivals) : undefined;
+      const { store } = cell[0]!;
+      return problem === undefined
+        ? []
+        : { point, store, text: `${cellName(sweep, { point, store })} ${problem}` };
+    }),
+  );
+}
+
+function problemOf(cell: readonly SweepRun[], rivals: readonly SweepRun[][]): string | undefined {
+  const workIn = (runs: readonly SweepRun[]) => runs.flatMap(({ work }) => work ?? []);
+  for (const rival of rivals.filter((other) => other !== cell)) {
+    const less = lessWork(workIn(rival), workIn(cell));
+    if (less !== undefined) return `returned less than ${rival[0]!.store}: ${less}`;
+  }
+  // An invalid run is not ranked in any case.
+  const checks = cell.filter(({ verdict }) => verdict !== 'INVALID').flatMap((run) => run.checks);
+  const broken = checks.find(({ kind, outcome }) => kind === 'guarantee' && outcome === 'failed');
+  return broken && `failed the check of ${broken.name}`;
+}
