@@ -1,20 +1,20 @@
 // Measures the effect of a fault on the load: throughput before and during the fault, errors, worst latency
-// and recovery time. Rates are computed over a one-second window that slides in steps of one slice (100 ms),
+// and recovery time. Rates are computed over a one-second window that slides in steps of one sample (100 ms),
 // because shorter windows are too noisy.
 import type { Outage } from '../../results/schema.js';
-import { type SliceTimeline, sliceMs } from './slice-timeline.js';
+import { type SampleTimeline, sampleMs } from './sample-timeline.js';
 
-const spanSlices = 10;
+const spanSamples = 10;
 /**
- * The load must stay healthy for this many slices, counted from the end of the fault at the earliest. A
+ * The load must stay healthy for this many samples, counted from the end of the fault at the earliest. A
  * server that comes back can disturb the load more than its failure did.
  */
-const heldSlices = 20;
+const heldSamples = 20;
 /**
- * The baseline covers at most this many slices before the fault, because the servers may still have been
+ * The baseline covers at most this many samples before the fault, because the servers may still have been
  * warming up before that.
  */
-const baselineSlicesMax = 30;
+const baselineSamplesMax = 30;
 /**
  * Below this rate, even a healthy store often has a second without a success, so an outage cannot be
  * detected.
@@ -25,7 +25,7 @@ const tolerance = 0.1;
 /**
  * The minimum time for which the load must be observed after a fault before it is reported as not recovered.
  */
-export const observedMsMin = (heldSlices + spanSlices) * sliceMs;
+export const observedMsMin = (heldSamples + spanSamples) * sampleMs;
 
 export interface FaultSpan {
   fromMs: number;
@@ -79,21 +79,26 @@ interface Baseline {
   failed: number;
 }
 
-export function faultEffect(timeline: SliceTimeline, span: FaultSpan, load: LoadShape): FaultEffect {
+export function faultEffect(timeline: SampleTimeline, span: FaultSpan, load: LoadShape): FaultEffect {
   const baseline = load.isConstant ? baselineOf(timeline, span) : null;
   const recovery = findRecovery(timeline, span, baseline, load);
   const back = typeof recovery === 'number' ? recovery : null;
-  const began = Math.floor(span.fromMs / sliceMs);
-  const limit = Math.ceil(span.limitMs / sliceMs);
-  const end = back === null ? limit : Math.min(limit, Math.max(overSlice(span), back) + 1);
-  const undisturbed = Math.floor(span.disturbedUntilMs / sliceMs);
+  const began = Math.floor(span.fromMs / sampleMs);
+  const limit = Math.ceil(span.limitMs / sampleMs);
+  const end = back === null ? limit : Math.min(limit, Math.max(overSample(span), back) + 1);
+  const undisturbed = Math.floor(span.disturbedUntilMs / sampleMs);
   const errors = timeline.failedDuring({ from: began, to: end, begunFrom: undisturbed });
   const worstUs = Math.max(timeline.worstUsAcross(undisturbed, began), timeline.worstUsBetween(began, end));
   // Include one-second windows that start before the fault and overlap it. In an open loop, a window that
   // starts during a short stall also contains the catch-up burst, which hides the drop.
-  const from = Math.ceil(span.fromMs / sliceMs);
-  const earliest = Math.max(from - spanSlices + 1, Math.ceil(span.comparableFromMs / sliceMs));
-  const lowest = lowestPerSecond(timeline, Math.min(from, earliest), end, Math.floor(span.limitMs / sliceMs));
+  const from = Math.ceil(span.fromMs / sampleMs);
+  const earliest = Math.max(from - spanSamples + 1, Math.ceil(span.comparableFromMs / sampleMs));
+  const lowest = lowestPerSecond(
+    timeline,
+    Math.min(from, earliest),
+    end,
+    Math.floor(span.limitMs / sampleMs),
+  );
   const before = baseline?.ok ?? null;
   return {
     beforePerSecond: before,
@@ -103,7 +108,7 @@ export function faultEffect(timeline: SliceTimeline, span: FaultSpan, load: Load
     firstErrorSeconds:
       errors === 0 ? null : Math.max(0, timeline.firstFailureUs(began) / 1e6 - span.fromMs / 1000),
     worstLatencyMs: worstUs > 0 ? worstUs / 1000 : null,
-    backSeconds: back === null ? null : Math.max(0, (back * sliceMs - span.fromMs) / 1000),
+    backSeconds: back === null ? null : Math.max(0, (back * sampleMs - span.fromMs) / 1000),
     ...(typeof recovery === 'string' && { inconclusive: recovery }),
   };
 }
@@ -113,25 +118,25 @@ export function isJudgeable(beforePerSecond: number | null): boolean {
   return beforePerSecond !== null && beforePerSecond >= baselinePerSecondMin;
 }
 
-function overSlice({ fromMs, toMs }: FaultSpan): number {
-  return Math.ceil((toMs ?? fromMs) / sliceMs);
+function overSample({ fromMs, toMs }: FaultSpan): number {
+  return Math.ceil((toMs ?? fromMs) / sampleMs);
 }
 
-function baselineOf(timeline: SliceTimeline, span: FaultSpan): Baseline | null {
-  const to = Math.floor((span.groupFromMs ?? span.fromMs) / sliceMs);
-  const from = Math.max(to - baselineSlicesMax, Math.ceil(span.comparableFromMs / sliceMs));
-  if (to - from < spanSlices) return null;
+function baselineOf(timeline: SampleTimeline, span: FaultSpan): Baseline | null {
+  const to = Math.floor((span.groupFromMs ?? span.fromMs) / sampleMs);
+  const from = Math.max(to - baselineSamplesMax, Math.ceil(span.comparableFromMs / sampleMs));
+  if (to - from < spanSamples) return null;
   // Take the smaller count, because both can be too high. Counting failures by end time includes late
   // timeouts from the previous fault. Counting by start time includes in-flight operations that this fault
   // broke.
   const failed = Math.min(timeline.failedBetween(from, to), timeline.failedBegunBetween(from, to));
-  const seconds = (to - from) / spanSlices;
+  const seconds = (to - from) / spanSamples;
   return { ok: timeline.okBetween(from, to) / seconds, failed: failed / seconds };
 }
 
-/** Returns the slice in which the load recovered, null if it did not, or the reason why the run cannot tell. */
+/** Returns the sample in which the load recovered, null if it did not, or the reason why the run cannot tell. */
 function findRecovery(
-  timeline: SliceTimeline,
+  timeline: SampleTimeline,
   span: FaultSpan,
   baseline: Baseline | null,
   { isOpen, isConstant }: LoadShape,
@@ -141,31 +146,31 @@ function findRecovery(
   if (!isJudgeable(baseline.ok))
     return `no baseline: fewer than ${baselinePerSecondMin} operations per second succeeded before the fault`;
   const isHealthy = healthTest(timeline, baseline, isOpen);
-  const over = overSlice(span);
-  const limit = Math.floor(span.limitMs / sliceMs);
-  const earliest = Math.floor((span.lastOutageMs ?? 0) / sliceMs);
+  const over = overSample(span);
+  const limit = Math.floor(span.limitMs / sampleMs);
+  const earliest = Math.floor((span.lastOutageMs ?? 0) / sampleMs);
   let first = -1;
-  for (let start = Math.ceil(span.fromMs / sliceMs); start + spanSlices <= limit; start++) {
+  for (let start = Math.ceil(span.fromMs / sampleMs); start + spanSamples <= limit; start++) {
     if (start < earliest || !isHealthy(start)) first = -1;
     else if (first < 0) first = start;
-    if (first >= 0 && start - Math.max(first, over) >= heldSlices) return firstServed(timeline, first);
+    if (first >= 0 && start - Math.max(first, over) >= heldSamples) return firstServed(timeline, first);
   }
   // The observation ended before recovery was fully confirmed. Accept the recovery if the load was healthy
   // for at least two seconds, including one second after the end of the fault.
-  if (first >= 0 && limit - first >= heldSlices && limit - over >= spanSlices)
+  if (first >= 0 && limit - first >= heldSamples && limit - over >= spanSamples)
     return firstServed(timeline, first);
-  if (first < 0 && (limit - over) * sliceMs >= observedMsMin) return null;
+  if (first < 0 && (limit - over) * sampleMs >= observedMsMin) return null;
   return 'the load was observed too briefly to confirm a recovery';
 }
 
 /**
- * Returns a function that tests whether the load was healthy in the second that starts at a given slice. The
+ * Returns a function that tests whether the load was healthy in the second that starts at a given sample. The
  * limits on successes and on failures allow for three standard deviations of a Poisson count, so no errors
  * are allowed if the baseline had none. Throughput above the baseline is fine in a closed loop, but in an
  * open loop it means that a backlog is still draining.
  */
 function healthTest(
-  timeline: SliceTimeline,
+  timeline: SampleTimeline,
   baseline: Baseline,
   isOpen: boolean,
 ): (start: number) => boolean {
@@ -174,25 +179,25 @@ function healthTest(
   const okMax = isOpen ? baseline.ok + margin : Number.POSITIVE_INFINITY;
   const failedMax = (1 + tolerance) * baseline.failed + 3 * Math.sqrt(baseline.failed);
   return (start) => {
-    const ok = timeline.okBetween(start, start + spanSlices);
-    return ok >= okMin && ok <= okMax && timeline.failedBegunBetween(start, start + spanSlices) <= failedMax;
+    const ok = timeline.okBetween(start, start + spanSamples);
+    return ok >= okMin && ok <= okMax && timeline.failedBegunBetween(start, start + spanSamples) <= failedMax;
   };
 }
 
 /**
- * Returns the first slice with a success in the second that begins at `start`. Recovery is dated from that
- * slice, because a second can count as healthy even if nothing succeeds in its first slices.
+ * Returns the first sample with a success in the second that begins at `start`. Recovery is dated from that
+ * sample, because a second can count as healthy even if nothing succeeds in its first samples.
  */
-function firstServed(timeline: SliceTimeline, start: number): number {
-  let slice = start;
-  while (slice < start + spanSlices - 1 && timeline.okBetween(slice, slice + 1) === 0) slice++;
-  return slice;
+function firstServed(timeline: SampleTimeline, start: number): number {
+  let sample = start;
+  while (sample < start + spanSamples - 1 && timeline.okBetween(sample, sample + 1) === 0) sample++;
+  return sample;
 }
 
-function lowestPerSecond(timeline: SliceTimeline, from: number, end: number, limit: number): number | null {
+function lowestPerSecond(timeline: SampleTimeline, from: number, end: number, limit: number): number | null {
   let lowest: number | null = null;
-  for (let start = from; start < end && start + spanSlices <= limit; start++) {
-    const served = timeline.okBetween(start, start + spanSlices);
+  for (let start = from; start < end && start + spanSamples <= limit; start++) {
+    const served = timeline.okBetween(start, start + spanSamples);
     if (lowest === null || served < lowest) lowest = served;
   }
   return lowest;

@@ -3,7 +3,7 @@ import type { FaultReport } from '../../results/schema.js';
 import { faultLine } from '../../results/text/fault-text.js';
 import { explainsSilence, faultAnnotations } from './fault-report.js';
 import { faultReports } from './measure-faults.js';
-import { SliceTimeline } from './slice-timeline.js';
+import { SampleTimeline } from './sample-timeline.js';
 
 const effect = {
   beforePerSecond: 1000,
@@ -64,7 +64,7 @@ test('faults added during the run are reported in chronological order', () => {
     toMs: fromMs,
   });
   const run = {
-    timeline: new SliceTimeline(),
+    timeline: new SampleTimeline(),
     endMs: 9000,
     warmUpMs: 0,
     durationMs: 9000,

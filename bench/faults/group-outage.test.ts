@@ -3,19 +3,19 @@ import { expect, test } from 'vitest';
 import type { FaultOutcome } from './fault-runner.js';
 import type { ObservingGroup } from './group-outage.js';
 import { faultReports } from './measure-faults.js';
-import { SliceCounts, SliceTimeline } from './slice-timeline.js';
+import { SampleCounts, SampleTimeline } from './sample-timeline.js';
 
 type Fate = 'ok' | 'late' | 'lost' | 'failed';
 
 /** Simulates 100 operations per second. Those from 5 s to 9 s meet `fate`. */
-function timelineOf(fate: Fate, toMs = 20_000): SliceTimeline {
-  const counts = new SliceCounts();
+function timelineOf(fate: Fate, toMs = 20_000): SampleTimeline {
+  const counts = new SampleCounts();
   for (let us = 0; us < toMs * 1000; us += 10_000) {
     if (us < 5e6 || us >= 9e6 || fate === 'ok') counts.ok(us, 0);
     else if (fate === 'late') counts.ok(9e6, 9e6 - us);
     else if (fate === 'failed') counts.failed(us);
   }
-  const timeline = new SliceTimeline();
+  const timeline = new SampleTimeline();
   timeline.add(counts.take());
   return timeline;
 }

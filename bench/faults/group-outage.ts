@@ -3,12 +3,12 @@
 import { intoNextFault, outageSeconds } from '../../results/outage.js';
 import type { Outage, OutagePeriod } from '../../results/schema.js';
 import { notOver, type Span } from './outage.js';
-import type { SliceTimeline } from './slice-timeline.js';
+import type { SampleTimeline } from './sample-timeline.js';
 
 /** The span is the time in which the group expected replies or messages. */
 export interface ObservingGroup extends Span {
   name: string;
-  timeline: SliceTimeline;
+  timeline: SampleTimeline;
   operations: readonly string[];
   isConstant: boolean;
   isConsumer: boolean;

@@ -10,4 +10,4 @@ export {
   randomKinds,
 } from './planned-fault.js';
 
-export { SliceCounts, SliceTimeline } from './slice-timeline.js';
+export { SampleCounts, SampleTimeline } from './sample-timeline.js';

@@ -17,10 +17,10 @@ import {
 } from './group-outage.js';
 import { Outages, type Span } from './outage.js';
 import { faultOutputFile, nodeText } from './planned-fault.js';
-import type { SliceTimeline } from './slice-timeline.js';
+import type { SampleTimeline } from './sample-timeline.js';
 
 interface FaultedRun {
-  timeline: SliceTimeline;
+  timeline: SampleTimeline;
   /** The end of the last window, which includes the wait for operations in flight. */
   endMs: number;
   warmUpMs: number;

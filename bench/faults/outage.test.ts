@@ -6,7 +6,7 @@ import type { FaultReport, Topology } from '../../results/schema.js';
 import { outagePhrase } from '../../results/text/outage-text.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { faultReports } from './measure-faults.js';
-import { SliceCounts, SliceTimeline } from './slice-timeline.js';
+import { SampleCounts, SampleTimeline } from './sample-timeline.js';
 
 interface Request {
   seconds: number;
@@ -46,12 +46,12 @@ function simulate(
     if (tookSeconds !== Infinity)
       ends.push({ at: freeAt[client], due, sent, isPut, fails: fails || tookSeconds > timeoutSeconds });
   }
-  const counts = new SliceCounts();
+  const counts = new SampleCounts();
   for (const { at, due, sent, fails, isPut } of ends.sort((a, b) => a.at - b.at)) {
     if (fails) counts.failed(at * 1e6, (at - due) * 1e6, Number(isPut));
     else counts.ok(at * 1e6, (at - due) * 1e6, (at - sent) * 1e6, Number(isPut));
   }
-  const timeline = new SliceTimeline();
+  const timeline = new SampleTimeline();
   timeline.add(counts.take());
   return faultReports(faults, {
     timeline,

@@ -4,10 +4,10 @@
 
 import { intoNextFault, outageSeconds, stallMs } from '../../results/outage.js';
 import type { Outage, OutagePeriod } from '../../results/schema.js';
-import { type SliceTimeline, sliceMs, type Unserved } from './slice-timeline.js';
+import { type SampleTimeline, sampleMs, type Unserved } from './sample-timeline.js';
 
-const secondSlices = 1000 / sliceMs;
-const sliceUs = sliceMs * 1000;
+const secondSamples = 1000 / sampleMs;
+const sampleUs = sampleMs * 1000;
 /**
  * Two failures belong to one outage if they are less than a second apart. If only a rare operation fails, the
  * gaps are longer, so a gap of up to `gapMsMax` also needs this many successes to end the outage.
@@ -31,7 +31,7 @@ export interface Span {
 }
 
 interface OutageRun {
-  timeline: SliceTimeline;
+  timeline: SampleTimeline;
   /** The undisturbed load before the first fault. */
   baseline: Span;
   /** When the load began and ended. */
@@ -87,7 +87,7 @@ export class Outages {
       if (stretch.toMs <= fromMs) continue;
       // The next fault hits operations that were sent just before it.
       const isNext =
-        limitMs < this.#run.endMs && stretch.toMs > limitMs && stretch.fromMs > limitMs - 2 * sliceMs;
+        limitMs < this.#run.endMs && stretch.toMs > limitMs && stretch.fromMs > limitMs - 2 * sampleMs;
       if (stretch.fromMs >= limitMs || (isNext && stretch.fromMs > fromMs)) break;
       own.push({ ...stretch, fromMs: Math.max(fromMs, stretch.fromMs) });
     }
@@ -122,20 +122,20 @@ export class Outages {
     const before = timeline.unserved.filter(
       (one) => one.toUs <= baseline.toMs * 1000 && one.toUs > baseline.fromMs * 1000,
     );
-    const [from, to] = slicesOf(baseline);
+    const [from, to] = samplesOf(baseline);
     const ended = timeline.okBetween(from, to) + timeline.failedBetween(from, to);
     if (this.#hasBaseline && 2 * before.reduce((sum, { count }) => sum + count, 0) > ended)
       return 'most operations failed or stalled even before the fault';
-    const [first, last] = slicesOf({ fromMs, toMs: Math.min(endMs, Math.max(toMs, fromMs + 1000)) });
+    const [first, last] = samplesOf({ fromMs, toMs: Math.min(endMs, Math.max(toMs, fromMs + 1000)) });
     const attempts =
       timeline.okBetween(first, last) + timeline.failedDuring({ from: first, to: last, begunFrom: 0 });
-    const perSecond = isConstant ? this.#perSecond : (attempts * secondSlices) / Math.max(1, last - first);
+    const perSecond = isConstant ? this.#perSecond : (attempts * secondSamples) / Math.max(1, last - first);
     return perSecond < perSecondMin ? `fewer than ${perSecondMin} operations per second` : undefined;
   }
 
   #rateOf(span: Span): number {
-    const [from, to] = slicesOf(span);
-    return to > from ? (this.#run.timeline.okBetween(from, to) * secondSlices) / (to - from) : 0;
+    const [from, to] = samplesOf(span);
+    return to > from ? (this.#run.timeline.okBetween(from, to) * secondSamples) / (to - from) : 0;
   }
 
   /**
@@ -148,9 +148,9 @@ export class Outages {
     const later = unserved.filter(({ toUs }) => toUs > baseline.toMs * 1000);
     if (!this.#hasBaseline || later.length === unserved.length) return later;
     const inFlight = inFlightCounter(unserved);
-    const [first, last] = slicesOf(baseline);
-    const counts = Array.from({ length: Math.max(1, last - first - secondSlices + 1) }, (_, i) =>
-      inFlight(first + i, first + i + secondSlices),
+    const [first, last] = samplesOf(baseline);
+    const counts = Array.from({ length: Math.max(1, last - first - secondSamples + 1) }, (_, i) =>
+      inFlight(first + i, first + i + secondSamples),
     ).sort((a, b) => a - b);
     // A single burst, such as a slow start, raises the mean but not the lower quartile. It must not hide an outage.
     const usual = Math.min(
@@ -160,12 +160,12 @@ export class Outages {
     if (usual === 0) return later;
     const usualOk = Math.max(1, this.#rateOf(baseline));
     const isExcess = (from: number): boolean => {
-      const expected = usual * Math.max(1, timeline.okBetween(from, from + secondSlices) / usualOk);
-      return inFlight(from, from + secondSlices) > 1.1 * expected + 4 * Math.sqrt(expected) + 1;
+      const expected = usual * Math.max(1, timeline.okBetween(from, from + secondSamples) / usualOk);
+      return inFlight(from, from + secondSamples) > 1.1 * expected + 4 * Math.sqrt(expected) + 1;
     };
     return later.filter(({ fromUs, toUs }) => {
-      const middle = Math.floor((fromUs + toUs) / 2 / sliceUs);
-      return isExcess(middle) && isExcess(middle - secondSlices + 1);
+      const middle = Math.floor((fromUs + toUs) / 2 / sampleUs);
+      return isExcess(middle) && isExcess(middle - secondSamples + 1);
     });
   }
 
@@ -184,16 +184,16 @@ export class Outages {
       .map((span) => ({ ...span, operations: new Set(operations.keys()), count: 0 }));
   }
 
-  /** Returns the runs of whole slices without a success that last at least `lengthMsMin`. */
+  /** Returns the runs of whole samples without a success that last at least `lengthMsMin`. */
   #silentRuns(span: Span, lengthMsMin: number): Span[] {
-    const [from, to] = slicesOf(span);
+    const [from, to] = samplesOf(span);
     const runs: Span[] = [];
     let start = from;
-    for (let slice = from; slice <= to; slice++) {
-      if (slice < to && this.#run.timeline.okBetween(slice, slice + 1) === 0) continue;
-      if (slice > start && (slice - start) * sliceMs >= lengthMsMin)
-        runs.push({ fromMs: start * sliceMs, toMs: slice * sliceMs });
-      start = slice + 1;
+    for (let sample = from; sample <= to; sample++) {
+      if (sample < to && this.#run.timeline.okBetween(sample, sample + 1) === 0) continue;
+      if (sample > start && (sample - start) * sampleMs >= lengthMsMin)
+        runs.push({ fromMs: start * sampleMs, toMs: sample * sampleMs });
+      start = sample + 1;
     }
     return runs;
   }
@@ -212,9 +212,9 @@ export class Outages {
       if (one.fromMs - last.toMs >= gapMsMin) last.isSparse = true;
       last.toMs = Math.max(last.toMs, one.toMs);
       // An outage is not over until an operation succeeds.
-      let slice = Math.floor(last.toMs / sliceMs);
-      while (slice * sliceMs < endMs && timeline.okBetween(slice, slice + 1) === 0) slice++;
-      last.toMs = Math.min(endMs, Math.max(last.toMs, slice * sliceMs));
+      let sample = Math.floor(last.toMs / sampleMs);
+      while (sample * sampleMs < endMs && timeline.okBetween(sample, sample + 1) === 0) sample++;
+      last.toMs = Math.min(endMs, Math.max(last.toMs, sample * sampleMs));
     }
     return joined;
   }
@@ -224,15 +224,15 @@ export class Outages {
     if (toMs - fromMs < gapMsMin) return true;
     return (
       toMs - fromMs < gapMsMax &&
-      this.#run.timeline.okBetween(...slicesOf({ fromMs, toMs })) < gapSuccessesMin
+      this.#run.timeline.okBetween(...samplesOf({ fromMs, toMs })) < gapSuccessesMin
     );
   }
 
   /** Splits a stretch into full and partial periods. */
   #periodsOf(stretch: Span): OutagePeriod[] {
     const { fromMs, toMs } = stretch;
-    // The first and last slices hold successes from before and after the outage.
-    const edgeMs = 1.5 * sliceMs;
+    // The first and last samples hold successes from before and after the outage.
+    const edgeMs = 1.5 * sampleMs;
     const full = this.#silentRuns(stretch, 0)
       .map((run) => ({
         fromMs: run.fromMs - fromMs <= edgeMs ? fromMs : run.fromMs,
@@ -258,19 +258,19 @@ function spanOf({ fromUs, toUs }: Unserved): Span {
   return { fromMs: fromUs / 1000, toMs: toUs / 1000 };
 }
 
-/** Returns the range of the slices that lie entirely within the span. */
-function slicesOf({ fromMs, toMs }: Span): [from: number, to: number] {
-  return [Math.ceil(fromMs / sliceMs), Math.floor(toMs / sliceMs)];
+/** Returns the range of the samples that lie entirely within the span. */
+function samplesOf({ fromMs, toMs }: Span): [from: number, to: number] {
+  return [Math.ceil(fromMs / sampleMs), Math.floor(toMs / sampleMs)];
 }
 
-/** Returns a function that counts the operations that were in flight at some time in a range of slices. */
+/** Returns a function that counts the operations that were in flight at some time in a range of samples. */
 function inFlightCounter(unserved: readonly Unserved[]): (from: number, to: number) => number {
-  const slices = 2 + Math.floor(unserved.reduce((most, { toUs }) => Math.max(most, toUs), 0) / sliceUs);
-  const countBefore = (time: 'fromUs' | 'toUs'): ((slice: number) => number) => {
-    const sums = new Float64Array(slices);
-    for (const one of unserved) sums[Math.max(0, Math.floor(one[time] / sliceUs)) + 1]! += one.count;
-    for (let slice = 1; slice < slices; slice++) sums[slice]! += sums[slice - 1]!;
-    return (slice) => sums[Math.min(Math.max(0, slice), slices - 1)]!;
+  const samples = 2 + Math.floor(unserved.reduce((most, { toUs }) => Math.max(most, toUs), 0) / sampleUs);
+  const countBefore = (time: 'fromUs' | 'toUs'): ((sample: number) => number) => {
+    const sums = new Float64Array(samples);
+    for (const one of unserved) sums[Math.max(0, Math.floor(one[time] / sampleUs)) + 1]! += one.count;
+    for (let sample = 1; sample < samples; sample++) sums[sample]! += sums[sample - 1]!;
+    return (sample) => sums[Math.min(Math.max(0, sample), samples - 1)]!;
   };
   const [begun, ended] = [countBefore('fromUs'), countBefore('toUs')];
   return (from, to) => begun(to) - ended(from);

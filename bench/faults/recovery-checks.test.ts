@@ -6,7 +6,7 @@ import { faultLine } from '../../results/text/fault-text.js';
 import { explainsSilence } from './fault-report.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { faultReports } from './measure-faults.js';
-import { SliceCounts, SliceTimeline } from './slice-timeline.js';
+import { SampleCounts, SampleTimeline } from './sample-timeline.js';
 
 type Fate = 'ok' | 'error' | 'timeout' | 'not sent';
 type Store = (seconds: number, operation: number) => Fate;
@@ -19,12 +19,12 @@ function run(outcomes: FaultOutcome[], store: Store, perSecond = 100) {
     const tookUs = fate === 'timeout' ? 5e6 : 1000;
     return { fate, tookUs, atUs: Math.round(seconds * 1e6) + tookUs };
   }).sort((a, b) => a.atUs - b.atUs);
-  const counts = new SliceCounts();
+  const counts = new SampleCounts();
   for (const { fate, atUs, tookUs } of ends) {
     if (fate === 'ok') counts.ok(atUs, tookUs);
     else if (fate !== 'not sent') counts.failed(atUs, tookUs);
   }
-  const timeline = new SliceTimeline();
+  const timeline = new SampleTimeline();
   timeline.add(counts.take());
   const phases = { warmUpMs: 0, durationMs: 20_000, coolDownMs: 0, endMs: ends.at(-1)!.atUs / 1000 };
   const reports = faultReports(outcomes, {

@@ -85,8 +85,8 @@ export interface LoadPlan {
   verify:
     | Pick<PlannedVerification, 'bodyShare' | 'keysAreBytes' | 'hasDeletes' | 'bodySeed' | 'scope'>
     | undefined;
-  /** Whether to count operations in 100 ms slices, which is needed to measure faults. */
-  countsSlices?: boolean;
+  /** Whether to count operations in 100 ms samples, which is needed to measure faults. */
+  keepsTimeline?: boolean;
   /** If set, operations come from this trace instead of generators. */
   trace?: PlannedTrace | undefined;
   /** If set, this load is an audit: it runs after a verified run and reads each listed key once. */
@@ -199,8 +199,8 @@ export interface WindowReport {
   outside: PhaseReport | null;
   /** Null in a closed loop. */
   schedule: ScheduleReport | null;
-  /** The operation counts per 100 ms from `SliceCounts`, or null if the run cannot have faults. */
-  slices: Float64Array | null;
+  /** The operation counts per 100 ms from `SampleCounts`, or null if the run cannot have faults. */
+  timeline: Float64Array | null;
   /** Successes by latency per 100 ms, from `FineCounts`. */
   fine: Float64Array;
   thread: ThreadReport;

@@ -2,7 +2,7 @@
 // loop.
 import { asideOf } from '../config/client-groups.js';
 import type { Driver, DriverOptions, Session, TicketedSession, WorkerOptions } from '../config/driver.js';
-import { SliceCounts } from '../faults/index.js';
+import { SampleCounts } from '../faults/index.js';
 import type { Acknowledged } from '../verify/delivery/delivery-tracker.js';
 import { Producer } from './delivery/producer.js';
 import { createDispatch, ScheduleMeter } from './dispatch-load.js';
@@ -101,7 +101,8 @@ async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => d
     startEpochMs: () => clock.startEpochMs,
     takeSchedule: (nowUs) => meter?.take(nowUs) ?? null,
     takeThread: () => pauses.withoutPauses(probe.take(waitedUs(), takeSleptMs())),
-    slices: plan.countsSlices === true ? new SliceCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
+    timeline:
+      plan.keepsTimeline === true ? new SampleCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
   const gating = { meter, pauses, gate, isTemporary: driver.isTemporary?.bind(driver) };

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { cpus, release, totalmem, type } from 'node:os';
 import { monitorEventLoopDelay, PerformanceObserver, performance } from 'node:perf_hooks';
 import { type CpuTimes, readCpuTimes } from '../../platform/cpu-times.js';
-import { SlicedWork, type Steps } from '../../platform/sliced-work.js';
+import { SteppedWork, type Steps } from '../../platform/steps.js';
 import type { Results } from '../../results/schema.js';
 import type { Measurement } from '../../results/tables.js';
 import type { LoadPlan, ThreadReport } from './load-plan.js';
@@ -38,7 +38,7 @@ const sampleMsMax = 500;
 /** Measures this process and machine: a sample per interval for measurements.csv, and totals for results.json. */
 export class ResourceProbe {
   readonly #options: ResourceProbeOptions;
-  readonly #work = new SlicedWork();
+  readonly #work = new SteppedWork();
   #startedMs = 0;
   #cpuAtStart = process.cpuUsage();
   #machineAtStart = readCpuTimes();

@@ -54,8 +54,8 @@ function loadPlanOf(plan: GroupPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
   } = plan;
   const isBundled = cluster !== undefined;
   // The live page can inject a fault into a store that rkv started at any time.
-  const countsSlices = isBundled || plan.store?.launch !== undefined || faults.length > 0;
-  return { ...shared, isBundled, countsSlices, isMeasured: true };
+  const keepsTimeline = isBundled || plan.store?.launch !== undefined || faults.length > 0;
+  return { ...shared, isBundled, keepsTimeline, isMeasured: true };
 }
 
 function ofGroup({ plan, role }: ClientGroup): Pick<LoadPlan, 'role' | 'mode' | 'operations' | 'keyPrefix'> {

@@ -4,7 +4,7 @@
 // include every operation that was due in the measured phase, even if it completed later, so a stall at the
 // end of that phase is not attributed to the cool-down.
 import { failureClasses } from '../../results/tables.js';
-import type { SliceCounts } from '../faults/index.js';
+import type { SampleCounts } from '../faults/index.js';
 import { FineCounts, LatencyHistogram } from '../statistics/index.js';
 import {
   type OperationWindow,
@@ -34,7 +34,7 @@ interface WindowRecorderOptions {
   takeSchedule(nowUs: number): ScheduleReport | null;
   takeThread(): ThreadReport;
   /** Set only if the run can have faults. */
-  slices?: SliceCounts | undefined;
+  timeline?: SampleCounts | undefined;
 }
 
 const samplesPerMessage = 4096;
@@ -50,7 +50,7 @@ export class WindowRecorder {
   readonly #measured: PhaseCounters;
   readonly #outside: PhaseCounters | null;
   readonly #hasService: boolean;
-  readonly #slices: SliceCounts | undefined;
+  readonly #timeline: SampleCounts | undefined;
   readonly #fine = new FineCounts();
   /** The bounds of the measured phase, which are infinite if it is the whole run. */
   readonly #measuredFromUs: number;
@@ -72,7 +72,7 @@ export class WindowRecorder {
     this.#measured = new PhaseCounters(phase);
     this.#outside = measuredUs === null ? null : new PhaseCounters(phase);
     this.#hasService = hasService;
-    this.#slices = options.slices;
+    this.#timeline = options.timeline;
     this.#measuredFromUs = measuredUs?.from ?? Number.NEGATIVE_INFINITY;
     this.#measuredToUs = measuredUs?.to ?? Number.POSITIVE_INFINITY;
     this.#samples = new Float64Array(options.raw ? samplesPerMessage * sampleNumbers : 0);
@@ -114,7 +114,7 @@ export class WindowRecorder {
     phase.ok[operation]! += 1;
     phase.units[operation]! += units;
     this.#fine.record(nowUs, responseUs);
-    if (this.#slices !== undefined) this.#slices.ok(nowUs, responseUs, serviceUs, operation);
+    if (this.#timeline !== undefined) this.#timeline.ok(nowUs, responseUs, serviceUs, operation);
     if (this.#samples.length > 0) this.#sample(operation, units, responseUs, nowUs);
   }
 
@@ -141,8 +141,8 @@ export class WindowRecorder {
   failed(operation: number, failure: number, responseUs: number, nowUs: number): void {
     this.#phaseOf(nowUs - responseUs).fail(operation, failure, responseUs);
     // A store that answers that a key is missing has lost data, but it is available.
-    if (this.kindOf(failure).code === ownPutMissing.code) this.#slices?.ok(nowUs, responseUs, 0, operation);
-    else this.#slices?.failed(nowUs, responseUs, operation);
+    if (this.kindOf(failure).code === ownPutMissing.code) this.#timeline?.ok(nowUs, responseUs, 0, operation);
+    else this.#timeline?.failed(nowUs, responseUs, operation);
   }
 
   /** Records a retry of an operation that was due at `intendedUs`. */
@@ -190,7 +190,7 @@ export class WindowRecorder {
       schedule: this.#options.takeSchedule(nowUs),
       measured: this.#measured.take(),
       outside: this.#outside?.take() ?? null,
-      slices: this.#slices?.take() ?? null,
+      timeline: this.#timeline?.take() ?? null,
       fine: this.#fine.take(),
       thread: this.#options.takeThread(),
     });

@@ -1,6 +1,6 @@
 // Merges the windows of all load threads into the rows of the result files, including warm-up and cool-down.
 // Threads share the same window boundaries, so nothing is interpolated.
-import type { Steps } from '../../platform/sliced-work.js';
+import type { Steps } from '../../platform/steps.js';
 import type { OperationWindow, PhaseReport, WindowReport } from '../load/load-plan.js';
 import { LatencyHistogram } from '../statistics/index.js';
 

@@ -7,7 +7,7 @@ import {
   operationNames,
   wholeLoad,
 } from '../config/client-groups.js';
-import { withShiftedOperations } from '../faults/slice-timeline.js';
+import { withShiftedOperations } from '../faults/sample-timeline.js';
 import {
   type OperationWindow,
   type PhaseReport,
@@ -90,6 +90,6 @@ function moved(report: WindowReport, { by, length, needsService }: Move): Window
     ...report,
     measured: phase(report.measured),
     outside: report.outside && phase(report.outside),
-    slices: report.slices && withShiftedOperations(report.slices, by),
+    timeline: report.timeline && withShiftedOperations(report.timeline, by),
   };
 }

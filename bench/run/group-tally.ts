@@ -1,8 +1,8 @@
 // The totals of one client group: overall, and with and without each group that runs for a part of its time.
-import { runAtOnce } from '../../platform/sliced-work.js';
+import { runAtOnce } from '../../platform/steps.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { type ClientGroup, isConstantLoad, periodOf } from '../config/client-groups.js';
-import { withoutSuccesses } from '../faults/slice-timeline.js';
+import { withoutSuccesses } from '../faults/sample-timeline.js';
 import { plannedMs, type WindowReport } from '../load/load-plan.js';
 import { FineSeries, LatencyHistogram } from '../statistics/index.js';
 import { CollectedWindow, WindowMerger } from './collected-window.js';
@@ -71,14 +71,14 @@ export class GroupTally extends LoadTally {
     for (const { series } of this.stretches) series.add(report.fine);
     const boundaryMs = report.index * this.plan.reportIntervalMs;
     this.#addToSides(report, boundaryMs, thread);
-    const { slices, ...inRun } = this.reports.inRun(report);
+    const { timeline, ...inRun } = this.reports.inRun(report);
     return {
       ...inRun,
       // The last operations of a group that ends early must not stretch the window of the others.
       toMs:
         report.isLast && boundaryMs < plannedMs(this.#run) ? Math.min(report.toMs, boundaryMs) : report.toMs,
       // Neither a planned step nor a delivery belongs in the throughput that a fault is measured by.
-      slices: slices && (isPartTime || role.isIdle) ? withoutSuccesses(slices) : slices,
+      timeline: timeline && (isPartTime || role.isIdle) ? withoutSuccesses(timeline) : timeline,
     };
   }
 

@@ -3,8 +3,9 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { callRkv } from '../testing/call-rkv.js';
 import { readRunFiles } from '../testing/run-files.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 
 function runMap({ top = '', open = '', put = 'true', close = '' }, ...flags: string[]) {
   return withFolder(async (folder) => {
@@ -29,7 +30,7 @@ function runMap({ top = '', open = '', put = 'true', close = '' }, ...flags: str
       '--operations',
       'get,put',
     ];
-    const { code, stderr } = await runRkv(
+    const { code, stderr } = await callRkv(
       ['bench', 'run', ...load, ...flags, '--no-charts', '--results', 'out'],
       folder,
     );

@@ -2,7 +2,7 @@
 
 import { type WholeLoad, wholeLoad } from '../config/client-groups.js';
 import type { GroupPlan, RunSettings } from '../config/plan-types.js';
-import { SliceTimeline } from '../faults/slice-timeline.js';
+import { SampleTimeline } from '../faults/sample-timeline.js';
 import type { ThreadReport, WindowReport } from '../load/load-plan.js';
 import { BusyShares, LoopDelays, measuredShare } from '../load/resource-probe.js';
 import { FineSeries, type SilenceWatch } from '../statistics/index.js';
@@ -28,7 +28,7 @@ export class LoadTally {
   readonly loads: readonly GroupPlan[];
   readonly whole: WholeLoad;
   /** Fine-grained counts for measuring faults. Empty in a run without faults. */
-  readonly timeline = new SliceTimeline();
+  readonly timeline = new SampleTimeline();
   readonly totals: RunTotals;
   /** Samples of the measured phase until the first fault, after which the load is not expected to be steady. */
   readonly series: FineSeries;
@@ -67,7 +67,7 @@ export class LoadTally {
   /** Counts one thread's report. */
   protected count(index: number, report: WindowReport): void {
     this.totals.add(report);
-    if (report.slices !== null) this.timeline.add(report.slices);
+    if (report.timeline !== null) this.timeline.add(report.timeline);
     const { health } = this;
     const { thread, schedule } = report;
     const share = measuredShare(this.plan, report);

@@ -1,7 +1,7 @@
 // Collects the load threads' windows. Complete windows go to the files and sinks, and running totals are kept
 // for the verdict and the live view.
 
-import { SlicedWork, type Steps } from '../../platform/sliced-work.js';
+import { SteppedWork, type Steps } from '../../platform/steps.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { asideNames, groupPlans, groupsOf, hasGroups, operationNames } from '../config/client-groups.js';
 import { plannedMs, type WindowReport } from '../load/load-plan.js';
@@ -34,8 +34,8 @@ export class RunCollector extends LoadTally {
   readonly #sinks: LiveSinks | undefined;
   readonly #watcher: RunWatch | undefined;
   readonly #spread = new LatencySpread();
-  readonly #arrival = new SlicedWork();
-  readonly #work = new SlicedWork();
+  readonly #arrival = new SteppedWork();
+  readonly #work = new SteppedWork();
   #live: LiveFigures;
   readonly #history: LiveWindow[] = [];
   #startedMs = 0;

@@ -3,7 +3,7 @@
 
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { reasonOfFailure } from '../../platform/file-failure.js';
-import type { Steps } from '../../platform/sliced-work.js';
+import type { Steps } from '../../platform/steps.js';
 import type { ErrorCount, Results } from '../../results/schema.js';
 import {
   failureClasses,

@@ -14,7 +14,7 @@ function report(index: number, toMs: number, isLast = false): WindowReport {
     measured,
     outside: null,
     schedule: null,
-    slices: null,
+    timeline: null,
     fine: new Float64Array(),
     thread: idleThread(),
   };

@@ -3,7 +3,7 @@
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runAtOnce } from '../../../platform/sliced-work.js';
+import { runAtOnce } from '../../../platform/steps.js';
 import { resolveBenchPlan } from '../../config/bench-plan.js';
 import { runOf } from '../../config/flat-plan.js';
 import { CollectedWindow } from '../../run/collected-window.js';
@@ -40,7 +40,7 @@ function windowOf(latenciesUs: readonly number[], failures: number): WindowRepor
     measured: side.take(),
     outside: null,
     schedule: { offered: latenciesUs.length, offeredMeasured: 0, dropped: 0, backlog: 0, limitedUs: 0 },
-    slices: null,
+    timeline: null,
     fine: new Float64Array(),
     thread: idleThread(),
   };

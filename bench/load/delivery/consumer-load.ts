@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../../platform/rkv-error.js';
 import { topicsOf } from '../../config/delivery.js';
 import type { Consumer } from '../../config/driver.js';
-import { SliceCounts } from '../../faults/slice-timeline.js';
+import { SampleCounts } from '../../faults/sample-timeline.js';
 import { type Acknowledged, DeliveryTracker } from '../../verify/delivery/delivery-tracker.js';
 import { LoadLoop } from '../load-loop.js';
 import { driverOptionsOf, type LoadParts, type OpenLoad, openingMax } from '../open-load.js';
@@ -129,7 +129,7 @@ class ConsumerLoad implements OpenLoad {
       startEpochMs: () => clock.startEpochMs,
       takeSchedule: () => null,
       takeThread: () => probe.take(0, 0),
-      slices: plan.countsSlices === true ? new SliceCounts() : undefined,
+      timeline: plan.keepsTimeline === true ? new SampleCounts() : undefined,
     });
   }
 

@@ -2,7 +2,7 @@
 // machine. It records CPU usage by the benchmark and by other programs, steal time, CPU pressure, and the
 // speed of a fixed calculation. A sample takes well under a millisecond, and there is about one per second.
 import { type CpuTimes, readCpuTimes, readKernelFile } from '../../../platform/cpu-times.js';
-import { SlicedWork, type Steps } from '../../../platform/sliced-work.js';
+import { SteppedWork, type Steps } from '../../../platform/steps.js';
 import { throttleReader } from '../../../platform/usable-cores.js';
 import type { MachineLoad } from '../../../results/schema.js';
 import type { Measurement } from '../../../results/tables.js';
@@ -36,7 +36,7 @@ export class MachineWatch {
    * `ResourceProbe` starts sampling at the same time. This pause is longer than the probe's, so the probe's
    * work runs first.
    */
-  readonly #work = new SlicedWork({ pauseMs: 6 });
+  readonly #work = new SteppedWork({ pauseMs: 6 });
   #readings: MachineReading[] = [];
   #stride = 1;
   readonly #throttledMs = throttleReader();

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { SlicedWork, type Steps } from './sliced-work.js';
+import { SteppedWork, type Steps } from './steps.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -13,10 +13,10 @@ function letters() {
       yield;
     }
   }
-  return { work: new SlicedWork({ nowMs: () => done.length * 0.06 }), steps, done: () => done.join('') };
+  return { work: new SteppedWork({ nowMs: () => done.length * 0.06 }), steps, done: () => done.join('') };
 }
 
-test('work pauses when its time slice is used up, and runs to completion', () => {
+test('work pauses when its time burst is used up, and runs to completion', () => {
   const { work, steps, done } = letters();
   work.begin(steps('abcde'));
   for (const expected of ['', 'ab', 'abcd', 'abcde']) {

@@ -1,13 +1,13 @@
-// Runs the main thread's periodic work in short slices with pauses between them. A load thread or store on
+// Runs the main thread's periodic work in short bursts with pauses between them. A load thread or store on
 // the same core often has to wait until the main thread sleeps. Without the pauses, 5 ms of work per second
 // would delay nearly 1% of an open loop's operations, and that delay would show up as the p99 latency.
 
 /** Work that may pause wherever it yields. */
 export type Steps = Generator<void, void, void>;
 
-const sliceMs = 0.1;
+const burstMs = 0.1;
 
-export class SlicedWork {
+export class SteppedWork {
   readonly #nowMs: () => number;
   readonly #pauseMs: number;
   #steps: Steps | undefined;
@@ -24,7 +24,7 @@ export class SlicedWork {
   begin(steps: Steps): void {
     this.finish();
     this.#steps = steps;
-    this.#timer = setTimeout(() => this.#work(sliceMs), this.#pauseMs);
+    this.#timer = setTimeout(() => this.#work(burstMs), this.#pauseMs);
   }
 
   /** Runs all remaining work immediately. */
