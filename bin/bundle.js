@@ -33,7 +33,7 @@ export async function bundle(dist) {
     const file = compiledPath(facadeModuleId);
     const chunk = posix.relative(posix.dirname(file), `${bundleFolder}/${fileName}`);
     writeFileSync(join(dist, file), `export { ${exports.join(', ')} } from '${chunk}';\n`);
-    rmSync(join(dist, `${file}.map`));
+    rmSync(join(dist, `${file}.map`), { force: true });
   }
 }
 

@@ -31,7 +31,7 @@ export async function runCli(): Promise<void> {
   const words = splitToolWords(hideBin(process.argv)).own;
   const parser = createParser(words, await withSmallYoungGeneration(() => loadCommands(verb)));
   try {
-    if (words.length === 1 && ['--help', '--help-all', '-h', 'help'].includes(verb))
+    if (words.length === 1 && asksForHelp(verb))
       console.log(withGroupHeadings(await parser.getHelp()));
     else await parser.parseAsync();
   } catch (error) {
@@ -39,6 +39,10 @@ export async function runCli(): Promise<void> {
       error.message = describeUnknown(error.message, process.argv.slice(2), await error.help);
     process.exitCode = report(error);
   }
+}
+
+function asksForHelp(word: string): boolean {
+  return ['--help', '--help-all', '-h', 'help'].includes(word);
 }
 
 function createParser(words: string[], commands: CommandModule[]): Argv {
@@ -65,7 +69,8 @@ function createParser(words: string[], commands: CommandModule[]): Argv {
     .version(ownVersion())
     .help()
     .alias('help', 'h')
-    .wrap(Math.min(110, process.stdout.columns ?? 110))
+    // yargs lays out the help of every command that it runs, and wrapping is the slow part of that.
+    .wrap(words.some(asksForHelp) ? Math.min(110, process.stdout.columns ?? 110) : null)
     .exitProcess(false)
     .fail((message, error: Error | undefined) => {
       // yargs reports some invalid arguments by throwing a YError.

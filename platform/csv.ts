@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { readNumber } from './numbers.js';
 
 // Importing this CommonJS package takes ten times as long as requiring it, because Node.js scans it for exports.
-const papa = createRequire(import.meta.url)('papaparse') as typeof import('papaparse').default;
+const loadPapa = (): typeof import('papaparse').default => createRequire(import.meta.url)('papaparse');
 
 /** A malformed table. The message says where and why. */
 export class CsvError extends Error {
@@ -37,7 +37,7 @@ export function readCsv(text: string, onRow: (row: CsvRow, format: CsvFormat) =>
   const format = formatOf(lines);
   let start = 0;
   const line = (): number => lines.slice(0, start).split('\n').length;
-  papa.parse(lines, {
+  loadPapa().parse(lines, {
     delimiter: format.delimiter,
     newline: '\n',
     step({ data, errors, meta }) {
