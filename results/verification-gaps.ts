@@ -6,14 +6,28 @@ export function suspectText(reads: number): string {
   return `${counted(reads, 'read')} missed a write that was then overwritten, so it was either late or lost`;
 }
 
+/**
+ * Describes the reads that point to a loss, or returns an empty string. Intact write-once keys say nothing about other
+ * keys. Such reads are put down to a lagging replica only if other reads prove that there is one.
+ */
+function possibleLoss({ evidence, writeOnce }: Verification): string {
+  const { suspectReads = 0, emptiedReads = 0, lateReads = 0 } = evidence ?? {};
+  if (suspectReads === 0) return '';
+  const text = suspectText(suspectReads);
+  if (writeOnce?.problem !== undefined) return `${text} (no write-once keys: ${writeOnce.problem})`;
+  if (lateReads > 0 && emptiedReads === 0) return '';
+  return `${text}; use more keys, so that a loss is still there at the end`;
+}
+
 /** Lists the parts of the run that were not checked. Any of them could hide a violation. */
 export function gapsIn(guarantee: string, verification: Verification): string[] {
   const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence, counters, writeOnce } =
     verification;
   const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';
-  const { unexplainedKeys = 0, collidingKeys = 0, suspectReads = 0 } = evidence ?? {};
-  const { acknowledged = 0, unread = 0, problem, readProblem = 'their final reads failed' } = writeOnce ?? {};
+  const { unexplainedKeys = 0, collidingKeys = 0 } = evidence ?? {};
+  const { acknowledged = 0, unread = 0, readProblem = 'their final reads failed' } = writeOnce ?? {};
   const unattributed = (violations.corrupt ?? 0) + (violations.phantom ?? 0);
+  const loss = possibleLoss(verification);
   const gaps: [applies: boolean, reason: string][] = [
     [
       audit.unread > 0 && !isSessionGuarantee,
@@ -23,10 +37,7 @@ export function gapsIn(guarantee: string, verification: Verification): string[] 
       unread > 0 && audit.unread === 0 && (guarantee === 'no-lost-writes' || guarantee === 'linearizable'),
       `${unread.toLocaleString('en-US')} of ${counted(acknowledged, 'write-once key')} went unchecked: ${oneLine(readProblem)}`,
     ],
-    [
-      suspectReads > 0 && problem !== undefined && guarantee === 'no-lost-writes',
-      `${suspectText(suspectReads)} (no write-once keys: ${problem})`,
-    ],
+    [loss !== '' && guarantee === 'no-lost-writes', loss],
     [
       counters?.checked === 0 && audit.skipped !== null && audit.unread === 0 && !isSessionGuarantee,
       `${counted(counters?.keys ?? 0, 'counter')} went unchecked: ${audit.skipped}`,

@@ -105,6 +105,10 @@ export const verificationSchema = z.object({
       unexplainedKeys: z.number().int(),
       /** Reads during the run that missed a value which no later read returned either. Omitted if there were none. */
       suspectReads: z.number().int().optional(),
+      /** The suspect reads that found nothing where the same worker had found a value. Set with `suspectReads`. */
+      emptiedReads: z.number().int().optional(),
+      /** Reads that missed a write which a later read returned, so that it was only late. Set with `suspectReads`. */
+      lateReads: z.number().int().optional(),
       /** Keys that share their hash with another key. */
       collidingKeys: z.number().int(),
     })

@@ -86,6 +86,8 @@ class Check {
   #mismatches = 0;
   #undecidedKeys = 0;
   #suspectReads = 0;
+  #emptiedReads = 0;
+  #lateReads = 0;
   readonly #lostWrites = new LostWrites();
   /** The index of the current key's final read and the number of its value, or -1. */
   #finalAt = -1;
@@ -115,7 +117,8 @@ class Check {
       evidence: {
         ...this.#evidence,
         unexplainedKeys: this.#unexplained.length,
-        ...(this.#suspectReads > 0 && { suspectReads: this.#suspectReads }),
+        ...(this.#suspectReads > 0 && {
+ suspectReads: this.#suspectReads, emptiedReads: this.#emptiedReads, lateReads: this.#lateReads }),
       },
       counts: this.#violations.counts,
       examples: this.#violations.kept,
@@ -264,7 +267,8 @@ class Check {
         () => this.#outdated(at, seen, own, writes.writeAt[own]!),
       );
     const before = this.#seen.get(session);
-    if (before !== undefined && this.#isOlder(seen, before))
+    const wentBack = before !== undefined && this.#isOlder(seen, before);
+    if (wentBack)
       this.#violation(
         'monotonic-reads',
         at,
@@ -284,8 +288,11 @@ class Check {
     const overtakenUs = this.#newer.overtakenAtUs(this.#writtenByUs(seen));
     const isStale = overtakenUs < callUs[at]!;
     if (isStale) this.#stale(seen, callUs[at]!, overtakenUs);
-    if ((isStale || seen === writes.absent) && this.#pointsToLoss(seen, callUs[at]!, isStale))
+    if ((isStale || seen === writes.absent) && this.#pointsToLoss(seen, callUs[at]!, isStale)) {
       this.#suspectReads++;
+      if (wentBack && isNothing(value[at]!)) this.#emptiedReads++;
+    } else if (isStale && this.#newer.isAnyReadFrom(this.#writtenByUs(seen), callUs[at]!, returnUs[at]!))
+      this.#lateReads++;
   }
 
   /** Whether a read missed a value that no later read returned either. A lagging replica would usually catch up. */

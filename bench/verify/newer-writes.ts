@@ -53,11 +53,11 @@ export class NewerWrites {
     return found;
   }
 
-  /** Whether a write that was called after `writtenUs` and acknowledged before `timeUs` was read from then on. */
-  isAnyReadFrom(writtenUs: number, timeUs: number): boolean {
+  /** Whether a write that was called after `writtenUs` and acknowledged before `timeUs` was read from `fromUs` on. */
+  isAnyReadFrom(writtenUs: number, timeUs: number, fromUs = timeUs): boolean {
     const end = this.#firstAfter(timeUs);
     for (let i = Math.max(this.#firstAfter(writtenUs), end - latestWritesMax); i < end; i++)
-      if (this.#acks[i]! < timeUs && this.#lastReads[i]! >= timeUs) return true;
+      if (this.#acks[i]! < timeUs && this.#lastReads[i]! >= fromUs) return true;
     return false;
   }
 

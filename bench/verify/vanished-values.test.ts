@@ -1,5 +1,7 @@
 // A value from before the run is known only from reads. If it disappears, that is a lost write, not a phantom.
 import { expect, test } from 'vitest';
+import type { Verification } from '../../results/schema.js';
+import { gapsIn } from '../../results/verification-gaps.js';
 import { checkHistory } from './check-history.js';
 import { earlierValueId, History, kindDelete, kindPut, kindRead, sawNothing, valueId } from './history.js';
 import { violationsOf } from './verification.js';
@@ -18,6 +20,7 @@ function check(...operations: readonly (readonly [kind: number, worker: number, 
   return {
     found,
     examples,
+    evidence,
     suspectReads: evidence.suspectReads ?? 0,
     broken: (['integrity', 'no-lost-writes'] as const).filter((one) => violationsOf(one, counts).length > 0),
   };
@@ -67,4 +70,24 @@ test.each([
   [0, 'a miss before the first put', [read(sawNothing)]],
 ])('%i reads point to a loss that a later put hides, after %s', (count, _, operations) => {
   expect(check(...operations, ...overwritten)).toMatchObject({ suspectReads: count, broken: [] });
+});
+
+const lag = [put(1), put(2), read(valueId(1, 1)), read(valueId(1, 2))];
+
+test.each([
+  [false, 'a value that disappeared', [put(1), read(valueId(1, 1)), read(sawNothing)]],
+  [false, 'a write that never showed', [put(1), put(2), read(valueId(1, 1))]],
+  [false, 'a value that disappeared from a store that also lags', [...lag, read(sawNothing)]],
+  [true, 'a stale read of a store that is known to lag', [...lag, put(3), read(valueId(1, 2))]],
+  [true, 'a healthy store', [put(1), read(valueId(1, 1))]],
+])('with intact write-once keys, no-lost-writes can pass (%s) after %s', (canPass, _, operations) => {
+  const verification = {
+    evidence: check(...operations, ...overwritten).evidence,
+    audit: { keys: 1, unread: 0, skipped: null },
+    writeOnce: { acknowledged: 50, unread: 0, lost: 0 },
+    violations: {},
+    unseenReads: 0,
+    undecidedKeys: 0,
+  } as Verification;
+  expect(gapsIn('no-lost-writes', verification)).toEqual(canPass ? [] : [expect.stringContaining('late or lost')]);
 });
