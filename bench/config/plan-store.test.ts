@@ -16,6 +16,16 @@ test.each<[string, object]>([
   ['prod=redis://db/?tls=true', { type: 'url', label: 'prod', url: 'redis://db/?tls=true' }],
   ['redis://app:s3cret@db:6380/2', { type: 'url', label: 'redis://db:6380' }],
   ['redis://app:s3cret', { type: 'url', label: 'redis' }],
+  ['localhost:6379', { type: 'url', label: 'localhost:6379' }],
+  ['old=[::1]:7000', { type: 'url', label: 'old', url: '[::1]:7000' }],
+  ['mine://app:s3cret@db:1/x', { type: 'url', label: 'mine://db:1' }],
+  ['redis://db:{port}', { type: 'url' }],
+  [
+    'node --expose-gc base/server.js -p {port}',
+    { type: 'command', program: 'node', label: 'base/server.js' },
+  ],
+  ['./mykv --listen={host}:{port}', { type: 'command', label: 'mykv', args: ['--listen={host}:{port}'] }],
+  ['./server.js {port}', { type: 'command', label: 'server' }],
 ])('%s', (text, expected) => {
   expect(parseStoreSpec(text)).toMatchObject(expected);
 });
@@ -24,8 +34,8 @@ test.each([
   ['reddis', 'did you mean "redis"'],
   ['a=', 'names no store'],
   ['redis --save "60', 'not closed'],
-  ['./server', 'defineStore'],
-  ['localhost:6379', 'needs a URL'],
+  ['./server', 'command line'],
+  ['localhost:x', 'needs HOST:PORT'],
   ['redis://db --maxmemory 1gb', 'does not start'],
 ])('%s is rejected', (text, message) => {
   expect(() => parseStoreSpec(text)).toThrow(new RegExp(message, 'i'));
@@ -41,7 +51,7 @@ test('quoted arguments arrive unchanged', () => {
 
 test('any text gives a label or a configuration error', () => {
   const piece = fc.oneof(
-    fc.constantFrom('redis', '://', '=', ' ', '"', "'", '@', './', '.mjs', '\n'),
+    fc.constantFrom('redis', '://', '=', ' ', '"', "'", '@', './', '.mjs', '{port}', '\n'),
     fc.string(),
   );
   const property = fc.property(fc.array(piece), (pieces) => {

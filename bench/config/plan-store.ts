@@ -1,4 +1,4 @@
-// Parses the value of `--store`: `[LABEL=]KIND|PATH|URL [ARGS...]`. This module does not access the disk. The
+// Parses the value of `--store`: `[LABEL=]KIND|PATH|COMMAND|ADDRESS [ARGS...]`. This module does not access the disk. The
 // program is located later by bench/stores/find-store.ts.
 import { basename, extname } from 'node:path';
 import { ConfigurationError } from '../../platform/configuration-error.js';
@@ -11,6 +11,8 @@ import { driverOfUrl, isStoreUrl } from './store-url.js';
 export type StoreSpec = { label: string; args: string[] } & (
   | { type: 'kind'; kind: StoreKind; program: string | undefined }
   | { type: 'module'; path: string }
+  | { type: 'command'; program: string; script: string | undefined }
+  /** A running store. `url` may also be `HOST:PORT`. */
   | { type: 'url'; url: string }
 );
 
@@ -22,7 +24,7 @@ export interface PlannedStore {
 }
 
 export interface PlannedLaunch {
-  /** A built-in kind, or the absolute path of a module made with `defineStore`. */
+  /** A built-in kind, `command`, or the absolute path of a module made with `defineStore`. */
   definition: string;
   /** The absolute path of the server program. */
   program: string;
@@ -31,6 +33,8 @@ export interface PlannedLaunch {
   pin: boolean;
   /** Omitted for a single server. `findStore` sets the definition's defaults, and the plan overrides them. */
   cluster?: PlannedTopology;
+  /** Set for a command line. It runs in `cwd`, and `source` is the absolute path of its script, or else of its program. */
+  command?: { cwd: string; source: string };
 }
 
 export interface PlannedTopology {
@@ -44,6 +48,11 @@ export interface PlannedTopology {
 }
 
 const labelLengthMax = 100;
+const hostAndPort = /^(?:\[[\da-f:.]+\]|[\w.-]+):\d+$/i;
+const scriptPath = /^[\w./][\w./ -]*\.(?:[cm]?[jt]s|py|rb|sh|pl|php|lua|go|exs|jar|java|dll)$/;
+
+/** The placeholders that rkv fills in when it starts a command line. */
+export const commandPlaceholders = ['host', 'port', 'dir'] as const;
 
 /**
  * Parses a store specification. Throws a ConfigurationError if it is invalid.
@@ -61,35 +70,48 @@ export function parseStoreSpec(text: string): StoreSpec {
   if (label !== undefined && label.length > labelLengthMax)
     refuse(`has a label of more than ${labelLengthMax} characters; shorten it`);
   const [target = '', ...args] = shellWords(rest) ?? refuse('has a quote that is not closed');
-  if (target === '') refuse(`names no store; write one of ${kindNames.join(', ')}, a path or a URL`);
+  if (target === '')
+    refuse(`names no store; write one of ${kindNames.join(', ')}, a command line with {port}, or a URL`);
   if (kindNames.includes(target))
     return { type: 'kind', label: label ?? target, kind: target as StoreKind, program: undefined, args };
-  if (/^[a-z][\w+.-]*:/i.test(target)) {
-    if (!isStoreUrl(target)) refuse('needs a URL with a scheme, such as redis://127.0.0.1:6379');
-    if (args.length > 0) refuse('has arguments after a URL, but rkv does not start that store; remove them');
-    return { type: 'url', label: label ?? labelOfUrl(target), url: target, args };
+  const isHost = hostAndPort.test(target);
+  if (isHost || /^[a-z][\w+.-]*:/i.test(target)) {
+    if (!isHost && !isStoreUrl(target)) refuse('needs HOST:PORT, or a URL such as redis://127.0.0.1:6379');
+    if (args.length > 0)
+      refuse('has arguments after an address, but rkv does not start that store; remove them');
+    return { type: 'url', label: label ?? (isHost ? target : labelOfUrl(target)), url: target, args };
   }
   const extension = extname(target);
-  if (moduleExtensions.includes(extension))
-    return { type: 'module', label: label ?? basename(target, extension), path: target, args };
+  const isModule = moduleExtensions.includes(extension);
+  if (rest.includes('{port}')) {
+    const script = args.find((word) => scriptPath.test(word));
+    const name = script ?? (basename(target, isModule ? extension : '') || target);
+    return { type: 'command', label: label ?? name, program: target, script, args };
+  }
+  if (isModule) return { type: 'module', label: label ?? basename(target, extension), path: target, args };
   if (!target.includes('/'))
     refuse(
-      `unknown store "${target}"${suggestion(target, kindNames)} Known: ${kindNames.join(', ')}; or a path such as ./src/valkey-server, or a URL`,
+      `unknown store "${target}"${suggestion(target, kindNames)} Known: ${kindNames.join(', ')}; or a path such as ./src/valkey-server, a command line with {port}, or a URL`,
     );
   const name = basename(target);
   const kind =
-    storeKinds.find(({ programs }) => programs?.test(name))?.name ??
+    kindOfProgram(target)?.name ??
     refuse(
-      `cannot tell from its name which kind of store "${name}" is; rename it after the program it replaces, such as redis-server, or describe it with defineStore`,
+      `cannot tell from its name which kind of store "${name}" is; write its whole command line, with {port} where it takes its port`,
     );
   return { type: 'kind', label: label ?? name, kind, program: target, args };
 }
 
-/** Returns the driver that a specification selects, or undefined if it is invalid or names a module. */
+function kindOfProgram(path: string): (typeof storeKinds)[number] | undefined {
+  return storeKinds.find(({ programs }) => programs?.test(basename(path)));
+}
+
+/** Returns the driver that a specification selects, or undefined if it is invalid or does not imply one. */
 export function driverOfStore(text: string): string | undefined {
   try {
     const spec = parseStoreSpec(text);
     if (spec.type === 'url') return driverOfUrl(spec.url);
+    if (spec.type === 'command') return kindOfProgram(spec.program)?.driver;
     return spec.type === 'kind' ? storeKinds.find(({ name }) => name === spec.kind)?.driver : undefined;
   } catch {
     return undefined;

@@ -69,7 +69,7 @@ export async function prepareRun(
     problems,
   );
   const given = [base, named, fromFile.config, fromFlags.config, above];
-  const selected = await collect(() => selectStore(given), problems);
+  const selected = await collect(() => selectStore(given, driver !== undefined), problems);
   // Stop if the store is invalid, because the remaining settings would be checked against the wrong driver.
   if (selected === undefined) throw new ConfigurationError(problems);
   const { store, layers } = selected;

@@ -12,8 +12,17 @@ import { ConfigurationError } from '../../platform/configuration-error.js';
 import { readFlags } from '../config/config-layer.js';
 import { dashed, flagNames, flagOf } from '../config/flags.js';
 import { importUserModule } from '../config/import-user-module.js';
-import { type PlannedStore, type PlannedTopology, parseStoreSpec } from '../config/plan-store.js';
+import {
+  driverOfStore,
+  type PlannedLaunch,
+  type PlannedStore,
+  type PlannedTopology,
+  parseStoreSpec,
+  type StoreSpec,
+} from '../config/plan-store.js';
 import type { BenchConfigInput } from '../config/schema.js';
+import { isStoreUrl } from '../config/store-url.js';
+import { commandProblem, commandStore } from './command-store.js';
 import { failureTimeoutMsDefault } from './node-group.js';
 
 export interface FoundStore {
@@ -25,17 +34,27 @@ export interface FoundStore {
   layer: BenchConfigInput;
   /** The driver options that the store needs. Options in the user's configuration override them. */
   driverOptions?: StoreDefinition['driverOptions'];
+  /** Set if the specification does not say which protocol the store speaks. */
+  needsDriver?: boolean;
+  /** The driver that a command's program suggests. Any driver that the user names overrides it. */
+  likelyDriver?: string;
 }
 
 /** Rejects with a ConfigurationError if the specification is invalid or its program is missing. */
 export async function findStore(text: string, pin: boolean): Promise<FoundStore> {
   const spec = parseStoreSpec(text);
   const { label } = spec;
-  if (spec.type === 'url') return { store: { label }, layer: { endpoints: [spec.url] } };
+  if (spec.type === 'url')
+    return { store: { label }, layer: { endpoints: [spec.url] }, needsDriver: !isStoreUrl(spec.url) };
   if (spec.type === 'kind' && spec.kind === 'rkv')
     return { store: { label }, layer: { driver: 'rkv', endpoints: [], ...clusterSettings(spec.args) } };
   if (process.platform === 'win32')
     refuse(`rkv cannot start ${label} on Windows; start it yourself and give its URL, or run rkv in WSL`);
+  if (spec.type === 'command') {
+    const driver = driverOfStore(text);
+    const store = { label, launch: launchOfCommand(spec, pin) };
+    return { store, layer: {}, ...(driver === undefined ? { needsDriver: true } : { likelyDriver: driver }) };
+  }
   const name = spec.type === 'kind' ? spec.kind : resolve(spec.path);
   const definition = await loadStoreDefinition(name);
   const base = spec.type === 'kind' ? '.' : dirname(name);
@@ -54,6 +73,25 @@ export async function findStore(text: string, pin: boolean): Promise<FoundStore>
     layer: { driver: driver.startsWith('.') ? resolve(base, driver) : driver, ...clusterSettings(own) },
     driverOptions,
   };
+}
+
+function launchOfCommand(
+  { program: given, script, args }: Extract<StoreSpec, { type: 'command' }>,
+  pin: boolean,
+): PlannedLaunch {
+  const problem = commandProblem(given, args);
+  if (problem !== undefined) refuse(problem);
+  const program = findProgram(given) ?? refuse(missingCommand(given));
+  const source = script !== undefined && existsSync(script) ? resolve(script) : program;
+  return { definition: 'command', program, args, pin, command: { cwd: process.cwd(), source } };
+}
+
+function missingCommand(given: string): string {
+  if (isExecutable(given)) return `"${given}" is not in PATH; write ./${given}`;
+  if (existsSync(given))
+    return `"${given}" is not executable; put its interpreter first, such as node, or run chmod +x on it`;
+  if (given.includes('/')) return `there is no file "${given}" (${resolve(given)})`;
+  return `there is no program "${given}" in PATH; install it, or give its path`;
 }
 
 function topologyOf(cluster: ClusterDefinition): PlannedTopology {
@@ -101,6 +139,10 @@ const definitionSchema = z.strictObject({
     })
     .optional(),
 });
+
+export async function definitionOf({ definition, program, command }: PlannedLaunch): Promise<LoadedStore> {
+  return command === undefined ? loadStoreDefinition(definition) : commandStore(program, command);
+}
 
 /** `name` is a built-in kind or the absolute path of a module. */
 export async function loadStoreDefinition(name: string): Promise<LoadedStore> {

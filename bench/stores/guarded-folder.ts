@@ -94,12 +94,12 @@ export class GuardedFolder {
    * Starts a program in a new process group, so that Ctrl-C does not reach the program. The program's output
    * is appended to the log file.
    */
-  spawn(command: readonly string[], env: NodeJS.ProcessEnv): GuardedProcess {
+  spawn(command: readonly string[], env: NodeJS.ProcessEnv, cwd = this.path): GuardedProcess {
     const log = openSync(this.#logPath, 'a');
     this.#latestLogFrom = fstatSync(log).size;
     const child = spawn('/bin/sh', ['-c', gateScript, 'rkv', ...command], {
       ...this.owner,
-      cwd: this.path,
+      cwd,
       env,
       stdio: ['pipe', log, log],
       detached: true,

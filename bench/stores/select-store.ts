@@ -14,8 +14,8 @@ interface Selection {
   layers: Layer[];
 }
 
-/** `given` is ordered from lowest to highest priority. Rejects with a ConfigurationError. */
-export async function selectStore(given: readonly Layer[]): Promise<Selection> {
+/** `given` is ordered from lowest to highest priority. `hasDriver` says that a driver comes from elsewhere. Rejects with a ConfigurationError. */
+export async function selectStore(given: readonly Layer[], hasDriver = false): Promise<Selection> {
   const at = given.findLastIndex((layer) => specsOf(layer).length > 0 || hasEndpoint(layer));
   const [spec, ...others] = specsOf(given[at]);
   // A value of the wrong type is left for schema validation to report.
@@ -27,7 +27,11 @@ export async function selectStore(given: readonly Layer[]): Promise<Selection> {
     );
   if (hasEndpoint(given[at])) throw refuse('cannot be combined with an endpoint; use only one of them');
   const pin = given.findLast((layer) => layer?.pin !== undefined)?.pin !== false;
-  const { store, layer, driverOptions } = await findStore(spec, pin);
+  const { store, layer, driverOptions, needsDriver, likelyDriver } = await findStore(spec, pin);
+  if (needsDriver === true && !hasDriver && given.every((one) => one?.driver === undefined))
+    throw refuse(
+      `rkv cannot tell which protocol ${store.label} speaks; add --driver with a built-in driver, such as redis, or the path of your own`,
+    );
   const layers = given.map((one, index) => {
     const kept = without(one, ['store']);
     // If a lower layer names a different store, drop its driver options and credentials, which belong to that
@@ -35,6 +39,7 @@ export async function selectStore(given: readonly Layer[]): Promise<Selection> {
     return index < at && namesOtherStore(one, layer) ? without(kept, addressKeys) : kept;
   });
   layers.splice(at, 0, layer);
+  if (likelyDriver !== undefined) layers.unshift({ driver: likelyDriver });
   if (driverOptions !== undefined) {
     const configured = layers.findLast((one) => one?.driverOptions !== undefined)?.driverOptions;
     layers.push({ driverOptions: { ...driverOptions, ...configured } });

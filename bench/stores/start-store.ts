@@ -4,7 +4,7 @@ import type { StoreDefinition } from '../../drivers/store/store-definition.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedLaunch, PlannedTopology } from '../config/plan-store.js';
 import { needOwnNetwork, nodeText } from '../faults/planned-fault.js';
-import { loadStoreDefinition } from './find-store.js';
+import { definitionOf } from './find-store.js';
 import { NodeGroup } from './node-group.js';
 import { NodeNetwork } from './node-network.js';
 import { pinGenerator } from './pin-cores.js';
@@ -42,7 +42,7 @@ async function launchStore(
 ): Promise<StartedStore> {
   const { program, args, cluster } = launch;
   note(cluster === undefined ? `Starting ${label} ...` : `Starting ${label} with ${cluster.nodes} nodes ...`);
-  const definition = await loadStoreDefinition(launch.definition);
+  const definition = await definitionOf(launch);
   const lost: string[] = [];
   let pinned = launch.pin ? pinGenerator(plan.threads) : undefined;
   const pinning = pinned && { store: pinned.store, generator: pinned.generator };

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Isolation } from '../../drivers/store/isolation.js';
-import type { StoreDefinition, StoreNodeOptions } from '../../drivers/store/store-definition.js';
+import type { LoadedStore, StoreNodeOptions } from '../../drivers/store/store-definition.js';
 import { redactText } from '../../platform/redact.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import { NoEffectError, type Undo } from '../faults/fault-runner.js';
@@ -22,7 +22,7 @@ const logBytesSearched = 64 * 1024;
 const portCloseMsMax = 2000;
 
 export interface NodeRequest extends Omit<StoreNodeOptions, 'folder'> {
-  definition: StoreDefinition;
+  definition: LoadedStore;
   isolation?: Pick<Isolation, 'files' | 'hiddenVariables'> | undefined;
   /** The port that shows that the process is up, if it is not `port`. */
   listensOn?: number;
@@ -167,7 +167,7 @@ export class StoreNode {
   #spawn(command: readonly string[]): GuardedProcess {
     const { prefix = [], isolation } = this.#request;
     const env = storeEnvironment(process.env, this.options, isolation?.hiddenVariables);
-    return this.#folder.spawn([...prefix, ...command], env);
+    return this.#folder.spawn([...prefix, ...command], env, this.#request.definition.cwd);
   }
 
   async #initialize(): Promise<void> {

@@ -66,6 +66,8 @@ export interface StoreDefinition {
 /** A store that rkv can start. Only the author of a module knows its settings, so it has no `isolate`. */
 export interface LoadedStore extends StoreDefinition {
   readonly isolate?: Isolate;
+  /** The working directory, if it is not the temporary folder. */
+  readonly cwd?: string;
 }
 
 export interface BuiltInStore extends LoadedStore {
