@@ -98,7 +98,8 @@ export function redactUrl(text: string): string {
     .replace(/(:\/\/[^/@]*?:).*@/s, '$1(not shown)@')
     .replace(/^(?![^/@]*:\/\/)([^/@:]*:).*@/s, '$1(not shown)@')
     .replace(
-      /^((?:nats|tls|(?:rediss?|valkeys?)(?:[+-]sentinel)?|unix|https?):\/\/)[^/@:]*@/i,
+      // A word on its own may be a token, except in the schemes where it is known to be a user name.
+      /^((?!postgres|mysql|mariadb|etcd|rkv|memcached|dynamodb)[a-z][\w+.-]*:\/\/)[^/@:]*@/i,
       '$1(not shown)@',
     )
     .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');

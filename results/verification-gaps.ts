@@ -23,6 +23,7 @@ function possibleLoss({ evidence, writeOnce }: Verification): string {
 export function gapsIn(guarantee: string, verification: Verification): string[] {
   const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence, counters, writeOnce } =
     verification;
+  if (evidence?.problem !== undefined) return [evidence.problem];
   const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';
   const { unexplainedKeys = 0, collidingKeys = 0 } = evidence ?? {};
   const { acknowledged = 0, unread = 0, readProblem = 'their final reads failed' } = writeOnce ?? {};

@@ -111,6 +111,8 @@ export const verificationSchema = z.object({
       lateReads: z.number().int().optional(),
       /** Keys that share their hash with another key. */
       collidingKeys: z.number().int(),
+      /** Why the keys of the load could not be checked at all. */
+      problem: z.string().optional(),
     })
     .optional(),
   /** The counters of `incr`, which `keys`, `reads`, `writes` and `audit` include. Omitted if none was incremented. */

@@ -18,6 +18,7 @@ import { syntheticSweep } from '../experiments/sweep/testing/synthetic-sweep.js'
 import { historyOf } from '../experiments/trend/history.js';
 import { type FlawCode, flawKinds } from '../judge/flaw.js';
 import { deliveryFlaws } from '../judge/judge-delivery.js';
+import { type DriverMistakes, withDriverFlaws } from '../judge/judge-driver.js';
 import { limits } from '../judge/limits.js';
 import { flawsOf } from '../judge/run-flaws.js';
 import { good, latencies, schedule, silence, verification } from '../judge/testing/verdict-inputs.js';
@@ -32,6 +33,7 @@ interface Row {
   code: FlawCode;
   input?: Partial<VerdictInput>;
   shape?: RunShape;
+  driverMistakes?: DriverMistakes;
   /** The counts of a consuming group. */
   delivered?: { lost: number; outstanding: number };
   rate: Supports;
@@ -103,6 +105,14 @@ const rows: Row[] = [
   },
   { code: 'lower-bound', shape: { dropped: 5000 }, rate: 'both', p99: 'bad' },
   { code: 'messages-missing', delivered: { lost: 500, outstanding: 0 }, rate: 'both', p99: 'bad' },
+  { code: 'driver-not-reconnected', driverMistakes: { renewedSessions: 1 }, rate: 'good', p99: 'good' },
+  {
+    code: 'driver-error-unhandled',
+    driverMistakes: { unhandled: { count: 1, first: 'boom' } },
+    rate: 'both',
+    p99: 'both',
+  },
+  { code: 'driver-decodes-keys', driverMistakes: { decodesKeys: true }, rate: 'both', p99: 'both' },
   { code: 'keys-ran-out', input: { keylessWorkers: 9 }, rate: 'both', p99: 'bad' },
   {
     code: 'too-short',
@@ -152,7 +162,7 @@ const rows: Row[] = [
 ];
 
 /** The run measures 1,000 ops/s and a p99 of 5 ms, of which 1 ms is service time. `speed` scales both. */
-function runOf({ input, shape, delivered }: Partial<Row>, speed = 1): Results {
+function runOf({ driverMistakes, input, shape, delivered }: Partial<Row>, speed = 1): Results {
   const own = syntheticStatistics({ rate: 1000 * speed, p99: 5 / speed, ...shape });
   const total = { ...own, serviceTimeMs: { ...own.serviceTimeMs!, p99: 1 } };
   const { config } = syntheticRun();
@@ -164,7 +174,15 @@ function runOf({ input, shape, delivered }: Partial<Row>, speed = 1): Results {
       flaws: deliveryFlaws({ delivery, input: good, medianMs: 1 }),
     });
   }
-  return syntheticRun({}, { total, operations: { get: total }, verdict, config: { ...config, mode: 'max' } });
+  return syntheticRun(
+    {},
+    {
+      total,
+      operations: { get: total },
+      verdict: withDriverFlaws(verdict, [{ driverMistakes }]),
+      config: { ...config, mode: 'max' },
+    },
+  );
 }
 
 const times = (count: number, run: Results): Results[] => Array.from({ length: count }, () => run);

@@ -10,7 +10,9 @@ import { formatDurationMs } from '../../results/text/formats.js';
 import { planFaults } from '../faults/plan-faults.js';
 import { randomAlgorithms } from '../statistics/random/index.js';
 import { readFlags, readLayer } from './config-layer.js';
+import { isCustomDriver } from './custom-drivers.js';
 import type { Driver } from './driver.js';
+import { UrlEndpoint } from './endpoint-url.js';
 import { type DefaultedSetting, defaultFlags, givenSettings, runFlags } from './flags.js';
 import { type FlatPlan, flatPlan, runOf } from './flat-plan.js';
 import { faultContext, type PlannedCluster, readCluster, readLaunch } from './plan-cluster.js';
@@ -38,7 +40,7 @@ import { planVerification, verificationProblems, withWriteOnceRate } from './pla
 import type { BenchConfig, BenchConfigInput } from './schema.js';
 import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
-import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
+import { driverOfUrl, isStoreUrl, parseCustomUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
 import { waitMsMax } from './time-schema.js';
 
 export type { BenchPlan, GroupPlan, PlannedCluster };
@@ -247,7 +249,9 @@ function readEndpoints(
   const texts = given ?? (driver.defaultEndpoint === undefined ? [] : [driver.defaultEndpoint]);
   let first: StoreAddress | undefined;
   const endpoints = texts.flatMap((text) => {
-    const address = isStoreUrl(text) ? parseStoreUrl(text) : parseEndpoint(text);
+    const isCustom = isCustomDriver(driver);
+    const parseUrl = isCustom ? parseCustomUrl : parseStoreUrl;
+    const address = isStoreUrl(text) ? parseUrl(text) : parseEndpoint(text);
     const refuse = (message: string): [] => {
       const expected = 'for example 127.0.0.1:6379';
       problems.push({ path: 'endpoint', message, found: redactUrl(text), expected });
@@ -262,7 +266,9 @@ function readEndpoints(
         return refuse(`"${redactUrl(text)}" differs from the first endpoint in more than its host and port`);
     }
     const more = 'settings' in address ? (address.moreEndpoints ?? []) : [];
-    return [{ host: address.host, port: address.port }, ...more];
+    const hosts = [{ host: address.host, port: address.port }, ...more];
+    if (!isCustom || !('settings' in address)) return hosts;
+    return hosts.map((host) => new UrlEndpoint(host, text.trim(), Object.keys(address.settings)));
   });
   return { endpoints, settings: first?.settings ?? {} };
 }

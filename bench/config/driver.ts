@@ -82,7 +82,12 @@ export interface Session {
 /** The run's settings, as passed to a driver. */
 export interface DriverOptions {
   /** The endpoints in the order given, or the driver's default endpoint if none was given. */
-  readonly endpoints: readonly { readonly host: string; readonly port: number }[];
+  readonly endpoints: readonly {
+    readonly host: string;
+    readonly port: number;
+    /** The whole URL, if the user gave one to a custom driver. */
+    readonly url?: string | undefined;
+  }[];
   /** `shared` means one connection per load thread and endpoint, and `per-worker` one per worker. */
   readonly connections: 'shared' | 'per-worker';
   /**
@@ -273,19 +278,19 @@ export interface Driver {
  * Type-checks a driver and returns it unchanged.
  *
  * @example
+ * const map = new Map<number | string, Buffer>();
  * export default defineDriver({
  *   name: 'map',
  *   operations: ['get', 'put'],
- *   open() {
- *     const map = new Map<string, Buffer>();
- *     return {
- *       run(operation, drawKey, drawValue) {
- *         const key = String(drawKey());
- *         if (operation === 'put') map.set(key, Buffer.from(drawValue()));
- *         return map.has(key) ? { kind: 'ok' } : { kind: 'missing' };
- *       },
- *     };
- *   },
+ *   open: () => ({
+ *     run(operation, drawKey, drawValue) {
+ *       const drawn = drawKey();
+ *       const key = typeof drawn === 'number' ? drawn : drawn.toString('latin1');
+ *       if (operation === 'get') return map.has(key) ? { kind: 'ok', value: map.get(key) } : { kind: 'missing' };
+ *       map.set(key, Buffer.from(drawValue()));
+ *       return { kind: 'ok' };
+ *     },
+ *   }),
  * });
  */
 export function defineDriver(driver: Driver): Driver {

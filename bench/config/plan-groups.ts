@@ -6,6 +6,7 @@ import { formatDurationMs } from '../../results/text/formats.js';
 import { needProxy } from '../faults/planned-fault.js';
 import { asideOf, groupsOf, operationsOf } from './client-groups.js';
 import { readLayer } from './config-layer.js';
+import { isCustomDriver } from './custom-drivers.js';
 import type { Driver } from './driver.js';
 import { flatPlan, splitPlan } from './flat-plan.js';
 import {
@@ -261,7 +262,7 @@ function groupProblems(group: GivenGroup, { driver, run }: Planning): Configurat
     ],
     [
       'endpoint',
-      endpoints?.some((one) => (driverOfUrl(one) ?? driver.name) !== driver.name),
+      !isCustomDriver(driver) && endpoints?.some((one) => (driverOfUrl(one) ?? driver.name) !== driver.name),
       `needs another driver than ${driver.name}; all groups use the run's driver`,
     ],
   ];

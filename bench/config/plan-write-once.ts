@@ -2,6 +2,7 @@
 // hash that `--resume` uses stays stable.
 import { violationsOf } from '../verify/index.js';
 import type { GroupPlan } from './bench-plan.js';
+import { isCustomDriver } from './custom-drivers.js';
 import type { Driver } from './driver.js';
 import { askedOf } from './plan-operations.js';
 
@@ -34,13 +35,9 @@ export function writeOnceRate(plan: GroupPlan, driver: Driver): number | string 
   return Math.min(given ?? keysPerSecondDefault, rateMax);
 }
 
-/**
- * An embedded store may be locked by the load, and a custom driver that has only been given integer keys may not handle
- * text. Both `openTicketed` and `openMaintenance` work with keys as bytes.
- */
-function takesSecondClient({ endpoints, cluster, keyPrefix }: GroupPlan, driver: Driver): boolean {
-  const isServer = endpoints.length > 0 || cluster !== undefined || driver.logsIn === true;
-  return isServer && (driver.openTicketed ?? driver.openMaintenance ?? keyPrefix) !== undefined;
+/** A built-in embedded store may be locked by the load. A custom one gets the keys in the load's own thread. */
+function takesSecondClient({ endpoints, cluster }: GroupPlan, driver: Driver): boolean {
+  return endpoints.length > 0 || cluster !== undefined || driver.logsIn === true || isCustomDriver(driver);
 }
 
 /** A store that rkv started is discarded with its keys, unless it has a data directory. */

@@ -75,6 +75,7 @@ export function withoutAddress(options: Options): Record<string, unknown> {
     'prepare',
     'sentinel',
     'addressMap',
+    'urlParameters',
   ]);
 }
 

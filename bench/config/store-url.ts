@@ -17,7 +17,7 @@ import {
 } from './store-url-parameters.js';
 
 export interface StoreAddress extends Host {
-  /** The scheme's built-in driver. Undefined for a bare path. */
+  /** The scheme's built-in driver. Undefined for a bare path, and for a URL that only a custom driver understands. */
   readonly driver: string | undefined;
   /** The driver settings from the URL, under the same names as in `driverOptions`. */
   readonly settings: Settings;
@@ -71,9 +71,48 @@ export function parseStoreUrl(written: string): StoreAddress | string {
   const text = written.trim();
   if (pathPattern.test(text)) return { driver: undefined, host: resolve(text), port: 0, settings: {} };
   const [name = '', rest = ''] = schemeOf(text) ?? [];
-  try {
+  return addressOrProblem(text, () => {
     if (embeddedDrivers.includes(name)) return fileAddress(name, rest);
     return name === 'unix' ? socketAddress(rest) : serverAddress(name, rest);
+  });
+}
+
+/**
+ * Like `parseStoreUrl`, for a custom driver, which gets the whole URL and may know schemes and parameters that rkv
+ * does not. The port is 0 if neither the URL nor its scheme has one.
+ */
+export function parseCustomUrl(written: string): StoreAddress | string {
+  const known = parseStoreUrl(written);
+  const [name = '', rest = ''] = schemeOf(written) ?? [];
+  if (typeof known !== 'string' || !rest.startsWith('/')) return known;
+  return addressOrProblem(written.trim(), () => foreignAddress(name, rest));
+}
+
+function foreignAddress(name: string, rest: string): StoreAddress {
+  const [, login = '', hostList = '', tail = ''] = /^(?:\/\/([^/?#]*@)?([^/?#]*))?(.*)$/s.exec(rest)!;
+  if (/^[^?]*@/.test(tail) || (login === '' && tail.includes('@'))) throw new RkvError(strayAt);
+  // The `URL` class would drop the default port of a scheme that it knows, such as ws.
+  const urls = hostList.split(',').map((host) => parseUrl(`custom://${login}${host}${tail}`, host));
+  const { username, password, pathname, searchParams } = urls[0]!;
+  const scheme = schemes.get(name);
+  const settings = {};
+  // A word on its own may be a token, and results show user names.
+  setOnce(settings, password === '' ? 'password' : 'user', decode(username));
+  setOnce(settings, 'password', decode(password));
+  if (scheme?.tls || /^(?:wss|grpcs)$|(?:^|[+-])(?:tls|ssl)$/.test(name)) setOnce(settings, 'tls', true);
+  if (searchParams.size > 0) setOnce(settings, 'urlParameters', Object.fromEntries(searchParams));
+  const [first, ...moreEndpoints] = hostsOf(urls, {}, { driver: '', port: scheme?.port ?? 0 });
+  if (first === undefined) {
+    if (hostList !== '' || pathname === '') throw new RkvError(`has no host; write ${name}://HOST:PORT`);
+    return { driver: undefined, host: decode(pathname), port: 0, settings };
+  }
+  setOnce(settings, 'database', decode(pathname.slice(1)));
+  return { driver: undefined, ...first, moreEndpoints, settings };
+}
+
+function addressOrProblem(text: string, parse: () => StoreAddress): StoreAddress | string {
+  try {
+    return parse();
   } catch (error) {
     if (error instanceof RkvError) return `"${redactUrl(text)}" ${error.message}`;
     throw error;
@@ -116,7 +155,7 @@ function serverAddress(name: string, rest: string): StoreAddress {
   const scheme = schemes.get(name);
   if (scheme === undefined)
     throw new RkvError(
-      `has the scheme ${name}, for which rkv has no driver; use one of ${names.join(', ')}, or HOST:PORT with --driver`,
+      `has the scheme ${name}, for which rkv has no driver; use one of ${names.join(', ')}, or HOST:PORT with a built-in --driver, or your own driver module`,
     );
   const { driver } = scheme;
   const example = `write for example ${name}://127.0.0.1:${scheme.port}${scheme.path === 'sentinel' ? '/mymaster' : ''}`;

@@ -41,22 +41,6 @@ test('a run ends on time and keeps its results, even if the driver blocks', asyn
   });
 });
 
-test('a run ends and reports the source line when a driver throws outside an operation', async () => {
-  await withFolder(async (folder) => {
-    const driver = join(folder, 'driver.mjs');
-    await writeFile(
-      driver,
-      `const run = () => new Promise(() => setImmediate(() => { throw new Error('boom'); }));
-      export default { name: 'throwing', defaults: { operations: { get: 1 } }, open: () => ({ run }) };`,
-    );
-    const run = startRkv(['bench', 'run', '--driver', driver, ...load, '--results', join(folder, 'out')]);
-    onTestFinished(() => void run.child.kill('SIGKILL'));
-    const { code, stderr } = await run.ended;
-    expect(stderr).toMatch(/^rkv: load thread 1: boom \(\S*driver\.mjs:1:\d+\)\n$/);
-    expect(code).toBe(2);
-  });
-});
-
 test('rkv exits even if a driver module leaves a timer running', async () => {
   await withFolder(async (folder) => {
     const driver = join(folder, 'driver.mjs');

@@ -5,6 +5,7 @@ import { extname, resolve } from 'node:path';
 import { builtInDriver, builtInDriverNames } from '../../drivers/index.js';
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
+import { markAsCustom } from '../config/custom-drivers.js';
 import type { Driver } from '../config/driver.js';
 import { importUserModule, moduleExtensions } from '../config/import-user-module.js';
 
@@ -22,8 +23,11 @@ export interface FoundDriver {
 
 /** Throws ConfigurationError when there is no such driver, or the module or object is not a driver. */
 export async function findDriver(named: string | Driver): Promise<FoundDriver> {
-  if (typeof named !== 'string')
-    return { driver: checked(named, 'this object'), reference: { object: named } };
+  if (typeof named !== 'string') {
+    const driver = checked(named, 'this object');
+    if (driver !== (await builtInDriver(driver.name))) markAsCustom(driver);
+    return { driver, reference: { object: driver } };
+  }
   const builtIn = await builtInDriver(named);
   if (builtIn !== undefined) return { driver: builtIn, reference: { name: named } };
   if (!/[/\\]/.test(named) && !moduleExtensions.includes(extname(named))) {
@@ -58,7 +62,7 @@ export async function loadDriver(reference: DriverReference): Promise<Driver> {
     if (builtIn === undefined) throw new ConfigurationError(`there is no driver "${reference.name}"`);
     return builtIn;
   }
-  return checked(await importUserModule(reference.path, 'driver'), reference.path);
+  return markAsCustom(checked(await importUserModule(reference.path, 'driver'), reference.path));
 }
 
 function checked(exported: unknown, whose: string): Driver {

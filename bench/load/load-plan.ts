@@ -7,6 +7,7 @@ import type { GroupRole } from '../config/client-groups.js';
 import type { PlannedDelivery } from '../config/delivery.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { PlannedVerification } from '../config/plan-verification.js';
+import type { DriverMistakes } from '../judge/judge-driver.js';
 import type { Acknowledged, Receipts } from '../verify/delivery/delivery-tracker.js';
 import type { ValueDefect } from '../verify/index.js';
 import type { Outcomes } from '../workload/custom-commands/outcomes.js';
@@ -173,6 +174,7 @@ export type FromLoadThread =
       pauses?: readonly Pause[];
       /** The number of workers that ran out of keys. */
       keylessWorkers?: number;
+      driverMistakes?: DriverMistakes | undefined;
       /** The records of a thread that produces or consumes messages. */
       acknowledged?: Acknowledged | undefined;
       consumed?: { receipts: Receipts; foreign: number; disconnects: number; disconnectReason: string };

@@ -1,6 +1,7 @@
 // Assembles a load from its plan and driver: the workload, the schedule, the recorders and the matching load
 // loop.
 import { asideOf } from '../config/client-groups.js';
+import { isCustomDriver } from '../config/custom-drivers.js';
 import type { Driver, DriverOptions, Session, TicketedSession, WorkerOptions } from '../config/driver.js';
 import { SampleCounts } from '../faults/index.js';
 import type { Acknowledged } from '../verify/delivery/delivery-tracker.js';
@@ -33,7 +34,7 @@ export interface OpenLoad {
   /** Returns what the thread reports about the load at its end. */
   facts(): Pick<
     Extract<FromLoadThread, { kind: 'finished' }>,
-    'wakeLateMs' | 'hasPolled' | 'pauses' | 'keylessWorkers' | 'acknowledged' | 'consumed'
+    'wakeLateMs' | 'hasPolled' | 'pauses' | 'keylessWorkers' | 'driverMistakes' | 'acknowledged' | 'consumed'
   >;
 }
 
@@ -52,7 +53,22 @@ export interface LoadParts {
   gate?: LoadLoopOptions['gate'];
 }
 
+type DriverParts = LoadParts & { driverOptions: DriverOptions };
+
 export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
+  const driverOptions = driverOptionsOf(parts.plan);
+  if (!isCustomDriver(parts.driver)) return openSender({ ...parts, driverOptions });
+  const { DriverGuard } = await import('./guards/driver-guard.js');
+  const guard = new DriverGuard(parts.driver, driverOptions, parts.ownsThread);
+  const load = await openSender({ ...parts, driver: guard.driver, driverOptions: guard.options });
+  return {
+    ...load,
+    close: () => load.close().finally(() => guard.close()),
+    facts: () => ({ ...load.facts(), driverMistakes: guard.mistakes }),
+  };
+}
+
+async function openSender(parts: DriverParts): Promise<OpenLoad> {
   if (parts.plan.delivery === undefined) return openOperations(parts);
   const acknowledged: Acknowledged = new Map();
   const load = await openOperations(parts, (driver, loop) => new Producer(loop, acknowledged).wrap(driver));
@@ -61,8 +77,8 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
 
 type WrapDriver = (driver: Driver, loop: PromiseLoopOptions) => Driver;
 
-async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => driver): Promise<OpenLoad> {
-  const { plan, driver, clock, line, ownsThread, probe, post, onEnd } = parts;
+async function openOperations(parts: DriverParts, wrap: WrapDriver = (driver) => driver): Promise<OpenLoad> {
+  const { plan, driver, driverOptions, clock, line, ownsThread, probe, post, onEnd } = parts;
   const timer = line && new PreciseTimer(line, clock);
   const resources = await loadGeneratorResources(resourcesOfPlan(plan));
   const { sequentialIntStateDir: stateDir } = plan;
@@ -105,7 +121,7 @@ async function openOperations(parts: LoadParts, wrap: WrapDriver = (driver) => d
       plan.keepsTimeline === true ? new SampleCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
-  const gating = { meter, pauses, gate, isTemporary: driver.isTemporary?.bind(driver) };
+  const gating = { meter, pauses, gate, driverOptions, isTemporary: driver.isTemporary?.bind(driver) };
   const { loop, begin, close, reconnect } = await openLoop(wrap(driver, common), { ...gating, ...common });
   reconnecting?.use(recorder, reconnect);
   endUs = () => loop.endUs;
@@ -152,10 +168,9 @@ interface OpenLoop {
 /** Opens the driver's sessions and creates the matching loop, a `TicketedLoop` or a `PromiseLoop`. */
 async function openLoop(
   driver: Driver,
-  parts: PromiseLoopOptions & Pick<LoadParts, 'ownsThread'>,
+  parts: PromiseLoopOptions & Pick<DriverParts, 'ownsThread' | 'driverOptions'>,
 ): Promise<OpenLoop> {
-  const { plan } = parts;
-  const driverOptions = driverOptionsOf(plan);
+  const { plan, driverOptions } = parts;
   if (driver.openTicketed !== undefined) {
     const endpoints = startingAt(plan.thread, driverOptions.endpoints);
     const loop = new TicketedLoop({ ...parts, driverOptions: { ...driverOptions, endpoints } });

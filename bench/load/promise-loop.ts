@@ -12,6 +12,7 @@ import {
 import { exhausted } from '../workload/generators/index.js';
 import type { Dispatch } from '../workload/schedule/index.js';
 import { progressOf } from './dispatch-load.js';
+import { asFatal } from './guards/unhandled-errors.js';
 import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
 import type { OperationRecorder } from './operation-recorder.js';
@@ -99,7 +100,8 @@ export class PromiseLoop {
     this.#intendedUs = new Float64Array(plan.workerIds.length);
     this.#attempts = new Int32Array(plan.workerIds.length);
     const { verifier } = options;
-    this.#verifier = verifier && new PromiseVerifier({ recorder: verifier, workload, clock });
+    const copiesValues = !('name' in plan.driver);
+    this.#verifier = verifier && new PromiseVerifier({ recorder: verifier, workload, clock, copiesValues });
     this.#owner = Int32Array.from(plan.workerIds, (_, worker) => worker);
     this.#pauseMs = new Float64Array(plan.workerIds.length);
     this.#draws = plan.workerIds.map((_, worker) => new WorkerDraws(workload, worker, verifier));
@@ -302,7 +304,12 @@ export class PromiseLoop {
   #draw(worker: number, owner: number): boolean {
     this.#owner[worker] = owner;
     this.#attempts[worker] = 0;
-    const operation = this.#workload.draw(worker, owner);
+    let operation: number;
+    try {
+      operation = this.#workload.draw(worker, owner);
+    } catch (error) {
+      throw asFatal(error);
+    }
     if (operation === exhausted) return false;
     if (this.#workload.steps[operation] === undefined) this.#verifier?.prepare(worker, operation);
     return true;

@@ -16,11 +16,19 @@ export class PromiseVerifier {
   readonly #recorder: OperationRecorder;
   readonly #workload: Workload;
   readonly #clock: LoadClock;
+  /** A custom driver may keep a value's buffer. If the next put reused that, the store would look corrupt. */
+  readonly #copiesValues: boolean;
   /** For each worker: the operation of its current step (`noStep` between steps), and when that step started. */
   readonly #stepOperation: number[] = [];
   readonly #stepCallUs: number[] = [];
 
-  constructor(parts: { recorder: OperationRecorder; workload: Workload; clock: LoadClock }) {
+  constructor(parts: {
+    recorder: OperationRecorder;
+    workload: Workload;
+    clock: LoadClock;
+    copiesValues: boolean;
+  }) {
+    this.#copiesValues = parts.copiesValues;
     this.#recorder = parts.recorder;
     this.#workload = parts.workload;
     this.#clock = parts.clock;
@@ -28,6 +36,12 @@ export class PromiseVerifier {
 
   prepare(worker: number, operation: number): void {
     this.#recorder.prepare(worker, operation, this.#workload.keyIntegers[worker]!);
+    const { values, operations } = this.#workload;
+    if (!this.#copiesValues || operations[operation]!.kind !== 'put') return;
+    const copy = Buffer.from(this.#workload.value(worker));
+    values.buffers[worker] = copy;
+    values.start[worker] = 0;
+    values.end[worker] = copy.length;
   }
 
   /**

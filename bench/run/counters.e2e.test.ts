@@ -205,7 +205,7 @@ test('reads from a replica that lags are stale, and are not lost writes', async 
     driver: storeThat('has a frozen replica').driver,
     operations: { get: 1, put: 1 },
   });
-  // This driver has no write-once keys, so a loss that later puts hid would look the same.
+  // The replica never catches up, so a loss that later puts hid would look the same.
   expect(outcomes['no-lost-writes']).toBe('inconclusive');
   expect(verification.lostWrites!.count).toBe(0);
   const { p50, p99, max } = verification.staleness.ageMs!;

@@ -10,6 +10,7 @@ import { groupPlans } from '../config/client-groups.js';
 import { describeLoad } from '../config/describe-load.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
+import { withDriverFlaws } from '../judge/judge-driver.js';
 import { withThresholds } from '../judge/threshold.js';
 import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 import type { FoundDriver } from '../load/find-driver.js';
@@ -139,7 +140,7 @@ export class MeasuredRun {
       if (parts === undefined) return undefined;
       const measured = await this.#measure(parts);
       await this.#options.storeProbe.measureFinal();
-      const verification = await this.#verify(parts);
+      const verification = await this.#verify(parts, measured);
       return await this.#write(parts, measured, verification);
     } finally {
       await this.#close();
@@ -240,7 +241,7 @@ export class MeasuredRun {
   }
 
   /** Reads the final values, stops the bundled cluster, and checks the history. */
-  async #verify({ files, servers, faults }: RunParts): Promise<Results['verification']> {
+  async #verify({ files, servers, faults }: RunParts, { ends }: Measured): Promise<Results['verification']> {
     const { plan, found, host, signal, note, store, watch, history } = this.#options;
     if (this.#verification !== undefined && !signal.aborted) {
       watch?.activity('verifying');
@@ -256,7 +257,7 @@ export class MeasuredRun {
     if (plan.cluster !== undefined) await store?.stop();
     servers.stop();
     if (this.#verification === undefined) return undefined;
-    const { verification, violations } = this.#verification.finish();
+    const { verification, violations } = this.#verification.finish(ends);
     files.attempt('violations.csv', () => writeViolationsFile(files.folder, violations));
     if (history !== undefined)
       files.attempt(history, () => this.#verification!.writeHistory(history, verification));
@@ -289,6 +290,7 @@ export class MeasuredRun {
       verification,
       recorded: files.trace && recordedFacts(files.trace),
     });
+    found.verdict = withDriverFlaws(found.verdict, measured.ends);
     const results = withThresholds(found, plan.thresholds);
     const topicsLeft = await this.#removeTopics();
     if (topicsLeft.length > 0) results.topicsLeft = topicsLeft;

@@ -10,6 +10,7 @@ import { writeOnceRate } from '../config/plan-write-once.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { monotonicUs } from '../load/load-loop.js';
 import { type OperationsReport, operationNumbers, valueDefects } from '../load/load-plan.js';
+import type { ThreadEnd } from '../load/load-threads.js';
 import {
   auditorNumber,
   kindBadValue,
@@ -66,7 +67,10 @@ export class RunVerification {
   readonly #plan: PlannedVerification;
   readonly #history: History;
   /** The violations that are found outside the history: corrupt reads, and those of counters. */
-  readonly #mistakes = new ViolationList();
+  #mistakes = new ViolationList();
+  #sawOtherKey = false;
+  /** The keys whose history says nothing about the store. */
+  #skipped: ReadonlySet<number> = new Set();
   readonly #corruptReads: HistoryOperation[] = [];
   /** Set only when keys are identified by their bytes. */
   readonly #names: KeyNames | undefined;
@@ -252,7 +256,7 @@ export class RunVerification {
   }
 
   /** Checks the recorded history. */
-  finish(): { verification: VerificationResult; violations: NamedViolation[] } {
+  finish(ends: readonly ThreadEnd[]): { verification: VerificationResult; violations: NamedViolation[] } {
     // A key that is used both as a counter and by other operations cannot be checked as either.
     for (const key of this.#counters.keys)
       if (this.#names!.nameOf(key) !== undefined || this.#counterNames.mixed.has(key))
@@ -262,7 +266,8 @@ export class RunVerification {
       uncounted.add(operation.key);
       this.#addOperation({ ...operation });
     }
-    const options = { auditor: auditorNumber, skip: this.#names?.mixed ?? new Set<number>(), uncounted };
+    const problem = this.#chooseKeys(ends, uncounted);
+    const options = { auditor: auditorNumber, skip: this.#skipped, uncounted };
     const found = checkHistory(this.#history, options);
     const counters = this.#counters.check(this.#mistakes, options);
     const counts = { ...found.counts };
@@ -285,7 +290,7 @@ export class RunVerification {
       unseenReads: this.#unseenReads,
       sampledOneIn,
       undecidedKeys,
-      evidence: { ...evidence, collidingKeys: options.skip.size },
+      evidence: { ...evidence, collidingKeys: this.#names?.mixed.size ?? 0, ...(problem && { problem }) },
       audit: this.#audit,
       writeOnce: this.#writeOnce?.result ?? {
         acknowledged: 0,
@@ -305,6 +310,18 @@ export class RunVerification {
     return { verification, violations: violations.map((one) => ({ ...one, key: this.#nameOf(one.key) })) };
   }
 
+  /** Decides which keys to skip. Returns the reason if those are all keys of the load. */
+  #chooseKeys(ends: readonly ThreadEnd[], writeOnce: ReadonlySet<number>): string | undefined {
+    const areMerged = this.#sawOtherKey && ends.some(({ driverMistakes }) => driverMistakes?.decodesKeys);
+    this.#skipped = this.#names?.mixed ?? new Set();
+    if (!areMerged) return undefined;
+    const keys = this.#history.key.subarray(0, this.#history.count);
+    this.#skipped = new Set([...keys.filter((key) => !writeOnce.has(key)), ...this.#counters.keys]);
+    this.#mistakes = new ViolationList();
+    this.#corruptReads.length = 0;
+    return 'the driver turned different binary keys into the same string';
+  }
+
   /** Writes the history as JSON Lines. Call it after `finish`, with the result. Throws the file system's error. */
   writeHistory(path: string, verification: VerificationResult): void {
     const history = this.#history;
@@ -314,7 +331,7 @@ export class RunVerification {
     writeHistory(path, {
       history,
       auditor: auditorNumber,
-      nameOf: (key) => (this.#names?.mixed.has(key) === true ? undefined : this.#nameOf(key)),
+      nameOf: (key) => (this.#skipped.has(key) ? undefined : this.#nameOf(key)),
       incomplete: gaps.length > 0 ? gaps.join('; ') : undefined,
       violation,
     });
@@ -358,6 +375,7 @@ export class RunVerification {
   #noteCorruptRead(record: HistoryOperation): void {
     const { key, value, returnUs } = record;
     const what = corruptions[valueDefects[value]!];
+    this.#sawOtherKey ||= valueDefects[value] === 'of another key';
     const read = { ...record, kind: kindRead, value: corruptValueId };
     if (this.#corruptReads.length < corruptReadsMax) this.#corruptReads.push(read);
     this.#mistakes.add('corrupt', key, returnUs / 1e6, () => `a read returned ${what}`);

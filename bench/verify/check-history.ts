@@ -118,7 +118,10 @@ class Check {
         ...this.#evidence,
         unexplainedKeys: this.#unexplained.length,
         ...(this.#suspectReads > 0 && {
- suspectReads: this.#suspectReads, emptiedReads: this.#emptiedReads, lateReads: this.#lateReads }),
+          suspectReads: this.#suspectReads,
+          emptiedReads: this.#emptiedReads,
+          lateReads: this.#lateReads,
+        }),
       },
       counts: this.#violations.counts,
       examples: this.#violations.kept,

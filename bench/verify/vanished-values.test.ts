@@ -89,5 +89,7 @@ test.each([
     unseenReads: 0,
     undecidedKeys: 0,
   } as Verification;
-  expect(gapsIn('no-lost-writes', verification)).toEqual(canPass ? [] : [expect.stringContaining('late or lost')]);
+  expect(gapsIn('no-lost-writes', verification)).toEqual(
+    canPass ? [] : [expect.stringContaining('late or lost')],
+  );
 });

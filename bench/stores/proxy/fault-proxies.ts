@@ -7,6 +7,7 @@ import { type Address, firstBypass, newBypassRecord } from '../../../drivers/wir
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { startThread } from '../../../platform/start-thread.js';
 import { formatEndpoint } from '../../../results/text/formats.js';
+import { movedTo } from '../../config/endpoint-url.js';
 import type { Undo } from '../../faults/fault-runner.js';
 import { nodeText, type ProxyFault } from '../../faults/planned-fault.js';
 import type { FromLoadThread, LoadPlan } from '../../load/load-plan.js';
@@ -123,7 +124,9 @@ export class FaultProxies {
     ]);
     const bypass = this.#bypass;
     if ('name' in plan.driver) return { ...plan, routes: { table, bypass, observesSockets: false } };
-    const endpoints = plan.endpoints.map((endpoint) => table.get(formatEndpoint(endpoint))!);
+    const endpoints = plan.endpoints.map((endpoint) =>
+      movedTo(endpoint, table.get(formatEndpoint(endpoint))!),
+    );
     for (const node of this.#nodes) table.delete(formatEndpoint(node));
     return { ...plan, endpoints, routes: { table, bypass, observesSockets: true } };
   }

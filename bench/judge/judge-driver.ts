@@ -1,0 +1,68 @@
+// The flaws that come from a custom driver's mistakes. They come first in a verdict, because they may explain the others.
+import { redactText } from '../../platform/redact.js';
+import type { Flaw } from '../../results/flaws.js';
+import { counted, oneLine } from '../../results/format.js';
+import type { Verdict } from '../../results/schema.js';
+import { effect, flaw, slowedDown } from './flaw.js';
+import { sentences } from './verdict-input.js';
+
+/** What one load thread has noticed. */
+export interface DriverMistakes {
+  /** Sessions that rkv replaced, because they failed while a new one worked. */
+  renewedSessions?: number;
+  unhandled?: { count: number; first: string };
+  /** Set if the driver decoded a binary key as UTF-8. */
+  decodesKeys?: true;
+}
+
+/** How to fix each mistake. `rkv bench check --connect` gives the same advice. */
+export const driverAdvice = {
+  reconnect: 'Make the driver fail its pending operations when a connection closes, and connect again',
+  unhandled: "Await every promise, and listen for the client's 'error' event",
+  keys: "Pass a Buffer to the store as it is, or use key.toString('latin1')",
+} as const;
+
+export function withDriverFlaws(
+  verdict: Verdict,
+  threads: readonly { driverMistakes?: DriverMistakes | undefined }[],
+): Verdict {
+  const flaws = driverFlaws(threads.flatMap(({ driverMistakes }) => driverMistakes ?? []));
+  if (flaws.length === 0) return verdict;
+  return {
+    kind: verdict.kind === 'INVALID' ? 'INVALID' : 'UNSTABLE',
+    reasons: [...sentences(flaws), ...verdict.reasons],
+    flaws: [...flaws, ...(verdict.flaws ?? [])],
+  };
+}
+
+function driverFlaws(threads: readonly DriverMistakes[]): Flaw[] {
+  const renewed = threads.reduce((sum, { renewedSessions = 0 }) => sum + renewedSessions, 0);
+  const unhandled = threads.flatMap((thread) => thread.unhandled ?? []);
+  const errors = unhandled.reduce((sum, { count }) => sum + count, 0);
+  const flaws: Flaw[] = [];
+  if (renewed > 0)
+    flaws.push(
+      flaw('driver-not-reconnected', {
+        problem: `the driver did not reconnect within a second of the store's return, so rkv replaced ${counted(renewed, 'session')}, and outages and errors are overstated`,
+        advice: driverAdvice.reconnect,
+        effects: [effect(['failover', 'errors'], 'too-high'), ...slowedDown()],
+      }),
+    );
+  if (errors > 0)
+    flaws.push(
+      flaw('driver-error-unhandled', {
+        problem: `the driver left ${counted(errors, 'error')} unhandled: ${oneLine(redactText(unhandled[0]!.first))}`,
+        advice: driverAdvice.unhandled,
+        effects: [effect(['errors'], 'unknown')],
+      }),
+    );
+  if (threads.some(({ decodesKeys }) => decodesKeys))
+    flaws.push(
+      flaw('driver-decodes-keys', {
+        problem: 'the driver turns binary keys into UTF-8 strings, which can make different keys equal',
+        advice: driverAdvice.keys,
+        effects: [effect(['hit-ratio'], 'too-high')],
+      }),
+    );
+  return flaws;
+}

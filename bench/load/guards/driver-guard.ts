@@ -1,0 +1,123 @@
+// Stands between a load and a custom driver, so that the driver's mistakes neither end the run nor count as the store's.
+import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Driver, DriverOptions, Session, WorkerOptions } from '../../config/driver.js';
+import type { DriverMistakes } from '../../judge/judge-driver.js';
+import { watchKeyText } from './key-text-watch.js';
+import { canProbe, probeSession, within } from './probe-session.js';
+import { RenewedSession } from './renewed-session.js';
+import { onUnhandledError } from './unhandled-errors.js';
+import { UrlUse } from './url-use.js';
+
+const pollMs = 50;
+const connectMsMax = 1000;
+
+export class DriverGuard {
+  readonly mistakes: DriverMistakes = {};
+  readonly #driver: Driver;
+  readonly #url: UrlUse;
+  readonly #unsubscribe: (() => void) | undefined;
+  /** Rejects each `open` that is in progress. It may be waiting for a connection whose error it did not handle. */
+  readonly #opening = new Set<(error: Error) => void>();
+  #reaching: Promise<void> | undefined;
+  #isClosed = false;
+
+  /** Without `ownsThread`, unhandled errors are left to the program that owns it. */
+  constructor(driver: Driver, options: DriverOptions, ownsThread: boolean) {
+    this.#driver = driver;
+    this.#url = new UrlUse(driver, options);
+    if (!ownsThread) return;
+    this.#unsubscribe = onUnhandledError((description) => {
+      this.mistakes.unhandled ??= { count: 0, first: description };
+      this.mistakes.unhandled.count++;
+      for (const reject of this.#opening) reject(new Error(description));
+    });
+  }
+
+  /** The options to open the driver with. */
+  get options(): DriverOptions {
+    return this.#url.options;
+  }
+
+  /** Returns the driver with guarded sessions. Opening one fails if the driver ignores a part of its URL. */
+  get driver(): Driver {
+    const driver = this.#driver;
+    const { name, delivery, isTemporary } = driver;
+    // Spreading the driver would lose these if it is an instance of a class.
+    const described = { name, ...(delivery && { delivery }), ...(isTemporary && { isTemporary: isTemporary.bind(driver) }) };
+    if (driver.openTicketed === undefined)
+      return { ...driver, ...described, open: (workerId, options) => this.#open(workerId, options) };
+    return {
+      ...driver,
+      ...described,
+      openTicketed: async (context) =>
+        this.#usingUrl(await this.#unlessUnhandled(driver.openTicketed!(context))),
+    };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#unsubscribe?.();
+  }
+
+  async #open(workerId: number, options: WorkerOptions): Promise<Session> {
+    const driver = this.#driver;
+    const { timeoutMs, endpoints } = options;
+    const open = (): Session | Promise<Session> => driver.open!(workerId, options);
+    let session = await this.#unlessUnhandled(open());
+    // A driver may connect only for its first operation.
+    if (this.#url.problem !== undefined && canProbe(driver))
+      await within(timeoutMs, probeSession(session, 1));
+    await this.#usingUrl(session);
+    if (canProbe(driver) && endpoints.some(({ host }) => !host.startsWith('/')))
+      session = new RenewedSession(session, {
+        timeoutMs,
+        open,
+        untilReachable: () => this.#untilReachable(),
+        onRenewed: () => {
+          this.mistakes.renewedSessions = (this.mistakes.renewedSessions ?? 0) + 1;
+        },
+      });
+    return watchKeyText(session, () => {
+      this.mistakes.decodesKeys = true;
+    });
+  }
+
+  #unlessUnhandled<T>(opened: T | Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#opening.add(reject);
+      void Promise.resolve(opened)
+        .then(resolve, reject)
+        .finally(() => this.#opening.delete(reject));
+    });
+  }
+
+  async #usingUrl<T extends Pick<Session, 'close'>>(session: T): Promise<T> {
+    const { problem } = this.#url;
+    if (problem === undefined) return session;
+    await session.close?.();
+    throw new Error(problem);
+  }
+
+  /** All workers share one series of attempts, so that a store that is down is not flooded. */
+  #untilReachable(): Promise<void> {
+    const poll = async (): Promise<void> => {
+      while (!(await Promise.all(this.options.endpoints.map(accepts))).includes(true) && !this.#isClosed)
+        await sleep(pollMs, undefined, { ref: false });
+      this.#reaching = undefined;
+    };
+    this.#reaching ??= poll();
+    return this.#reaching;
+  }
+}
+
+/** Without a port, only the driver can find out. */
+async function accepts({ host, port }: DriverOptions['endpoints'][number]): Promise<boolean> {
+  if (port === 0) return true;
+  const socket = connect({ host, port, timeout: connectMsMax });
+  return new Promise<boolean>((resolve) => {
+    socket.on('connect', () => resolve(true));
+    socket.on('error', () => resolve(false));
+    socket.on('timeout', () => resolve(false));
+  }).finally(() => socket.destroy());
+}

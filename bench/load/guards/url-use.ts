@@ -1,0 +1,73 @@
+// Finds out whether a custom driver uses what its URL says besides the host and port. A driver that reads neither the
+// URL nor the setting would write to another database, or without TLS.
+import type { Driver, DriverOptions } from '../../config/driver.js';
+import type { Endpoint } from '../../config/endpoint-url.js';
+
+/** The settings that decide where, how safely and as whom a driver writes. */
+const parts: Readonly<Record<string, string>> = {
+  database: 'database',
+  table: 'table',
+  bucket: 'bucket',
+  tls: 'TLS',
+  user: 'credentials',
+  password: 'credentials',
+  urlParameters: 'parameters',
+};
+
+/** A driver may read a setting only once, for a client that all of its later sessions share. */
+const readByDriver = new WeakMap<Driver, Set<PropertyKey>>();
+const wholeUrl = Symbol('url');
+
+export class UrlUse {
+  /** The options to give to the driver. They record what it reads. */
+  readonly options: DriverOptions;
+  readonly #driver: Driver;
+  readonly #named: readonly string[];
+  readonly #read: Set<PropertyKey>;
+
+  constructor(driver: Driver, options: DriverOptions) {
+    const endpoints: readonly Endpoint[] = options.endpoints;
+    this.#driver = driver;
+    this.#read = readByDriver.get(driver) ?? new Set();
+    readByDriver.set(driver, this.#read);
+    // Database 0 and `tls=false` are what a driver does anyway.
+    this.#named = [...new Set(endpoints.flatMap(({ urlSettings = [] }) => urlSettings))].filter(
+      (name) => name in parts && Boolean(options.settings[name]),
+    );
+    const settings = { ...options.settings };
+    for (const name of this.#named) this.#watch(settings, name, settings[name], name);
+    this.options = {
+      ...options,
+      settings,
+      endpoints: endpoints.map(({ host, port, url }) =>
+        url === undefined ? { host, port } : this.#watch({ host, port }, 'url', url, wholeUrl),
+      ),
+    };
+  }
+
+  /** Says what the driver has ignored so far, or is undefined. */
+  get problem(): string | undefined {
+    const unread = this.#named.filter((name) => !this.#read.has(name));
+    if (unread.length === 0 || this.#read.has(wholeUrl)) return undefined;
+    const list = new Intl.ListFormat('en');
+    const what = list.format(new Set(unread.map((name) => parts[name]!)));
+    const settings = list.format(unread.map((name) => `settings.${name}`));
+    return `driver "${this.#driver.name}" does not use the URL's ${what}, so nothing was written; connect with the endpoint's url or with ${settings}, or give only HOST:PORT`;
+  }
+
+  #watch<T extends object>(target: T, name: string, initial: unknown, mark: PropertyKey): T {
+    let value = initial;
+    return Object.defineProperty(target, name, {
+      configurable: true,
+      // Copying an endpoint into a client's options is no use of its URL.
+      enumerable: mark !== wholeUrl,
+      get: () => {
+        this.#read.add(mark);
+        return value;
+      },
+      set: (changed: unknown) => {
+        value = changed;
+      },
+    });
+  }
+}
