@@ -119,10 +119,10 @@ function manifestText(name: string): string {
 }
 
 function driverText(name: string): string {
-  return readFileSync(join(root, 'drivers', 'template.ts'), 'utf8')
+  return readFileSync(join(root, 'drivers', 'starter.ts'), 'utf8')
     .replace(/^(?:\/\/.*\n)+/, '')
     .replace("'../bench/config/driver.js'; // in your own file: from 'rkv'", "'rkv';")
-    .replace("name: 'template'", `name: '${name}'`);
+    .replace("name: 'starter'", `name: '${name}'`);
 }
 
 function attempt(file: string, write: () => void): void {

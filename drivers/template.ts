@@ -1,12 +1,12 @@
-// A starting point for your own driver. It measures the file system, with one file per key. Copy it, replace the file
-// operations with calls to your store, and run it with `rkv bench run --driver ./my-driver.ts`.
+// The smallest built-in driver, and a starting point for another. It measures the file system, with one file per key
+// and one folder per worker.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import type { Driver } from '../bench/config/driver.js'; // in your own file: from 'rkv'
+import type { Driver } from '../bench/config/driver.js';
 
 export default {
   name: 'template',
-  description: 'a file per key in a temporary folder; a starting point for your own driver',
+  description: 'a file per key in a temporary folder',
   operations: ['get', 'put', 'get_own_puts'],
   async open(workerId, { ownPuts }) {
     const folder = await mkdtemp(`${tmpdir()}/rkv-template-${workerId}-`);

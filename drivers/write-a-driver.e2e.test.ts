@@ -1,60 +1,84 @@
-// Runs the examples in docs/guides/write-a-driver.md as a reader would: in a separate project with the packed package.
+// Follows docs/guides/write-a-driver.md as a reader would: in a separate project with the packed package.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { redisMissing, startRedis, type TestRedis } from '../bench/testing/stores.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const guide = readFileSync(new URL('../docs/guides/write-a-driver.md', import.meta.url), 'utf8');
-const [driver, suite] = [...guide.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code]) => code!);
 const folder = mkdtempSync(join(tmpdir(), 'rkv-own-driver-'));
 const app = join(folder, 'app');
-let redis: TestRedis | undefined;
 
-beforeAll(async () => {
+function blocks(language: string, page = 'guides/write-a-driver.md'): string[] {
+  const text = readFileSync(join(root, 'docs', page), 'utf8');
+  return [...text.matchAll(/```(\w+)\n(.*?)```/gs)].flatMap(([, name, code]) =>
+    name === language ? [code!] : [],
+  );
+}
+
+const [check, search, compare, crash] = blocks('sh').map((command) =>
+  command.trim().replace('ycsb-b:1000', 'ycsb-b:10'),
+);
+
+beforeAll(() => {
   const packed = join(app, 'node_modules', 'rkv');
-  mkdirSync(packed, { recursive: true });
+  for (const path of [packed, join(app, 'base')]) mkdirSync(path, { recursive: true });
   // This checkout's dependencies take the place of an npm install.
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder];
   const archive = execFileSync('npm', pack, { cwd: root, encoding: 'utf8' }).trim();
   execFileSync('tar', ['-xzf', join(folder, archive), '-C', packed, '--strip-components=1']);
-  if (redisMissing === undefined) redis = await startRedis();
   writeFileSync(join(app, 'package.json'), '{ "type": "module" }');
-  writeFileSync(join(app, 'my-driver.ts'), driver!);
-  writeFileSync(join(app, 'my-driver.test.ts'), suite!.replace('6379', String(redis?.port)));
+  for (const file of ['server.js', 'base/server.js']) writeFileSync(join(app, file), blocks('js')[0]!);
+  writeFileSync(join(app, 'driver.ts'), blocks('ts')[0]!);
+  writeFileSync(join(app, 'driver.test.ts'), blocks('ts', 'reference/driver-interface.md').at(-1)!);
 });
 
-afterAll(async () => {
-  await redis?.stop();
-  rmSync(folder, { recursive: true, force: true });
-});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Runs a tool in the reader's project. Throws with its output unless it exits with code 0. */
-function run(tool: string, ...args: string[]): string {
-  const { VITEST: _, ...env } = process.env;
-  const options = { cwd: app, encoding: 'utf8', timeout: 120_000, env: { ...env, NO_COLOR: '1' } } as const;
-  const { status, stdout, stderr } = spawnSync(process.execPath, [tool, ...args], options);
-  if (status !== 0) throw new Error(`exit code ${status}\n${stdout}${stderr}`);
+/** Runs a command line in the reader's project. Throws with its output unless it exits with one of `codes`. */
+function shell(command: string, codes = [0]): string {
+  const line = `exec ${command.replace('npx rkv', 'node node_modules/rkv/bin/rkv.js')}`;
+  const { status, stdout, stderr } = spawnSync('sh', ['-c', line], {
+    cwd: app,
+    encoding: 'utf8',
+    timeout: 150_000,
+  });
+  if (!codes.includes(status!)) throw new Error(`exit code ${status}\n${stdout}${stderr}`);
   return stdout;
 }
 
-test('the example and its tests type-check', () => {
-  const check = ['--noEmit', '--strict', '--skipLibCheck', '--allowImportingTsExtensions', '--types', 'node'];
-  const target = ['--target', 'es2023', '--module', 'nodenext', 'my-driver.ts', 'my-driver.test.ts'];
-  run(join(root, 'node_modules/typescript/bin/tsc'), ...check, ...target);
+test('the driver and its test suite type-check', () => {
+  const flags =
+    '--noEmit --strict --skipLibCheck --allowImportingTsExtensions --types node --module nodenext';
+  shell(`node ../node_modules/typescript/bin/tsc ${flags} driver.ts driver.test.ts`);
 });
 
-test.skipIf(redisMissing !== undefined)('the example passes the conformance tests, and runs', () => {
-  expect(run(join(root, 'node_modules/vitest/vitest.mjs'), 'run')).toMatch(/Tests {2}11 passed \(11\)/);
-  // The endpoint is overridden, so that nothing is sent to the default address in the guide.
-  const command = /^npx rkv (bench run --driver \.\/my-driver\.ts .*)$/m
-    .exec(guide)![1]!
-    .replace('10s', '1s')
-    .split(' ');
-  const printed = run('node_modules/rkv/bin/rkv.js', ...command, '--endpoint', `127.0.0.1:${redis!.port}`);
-  expect(printed).toContain('incr');
+test('the driver passes its check', () => {
+  expect(shell(`${check} --timeout 60s`)).toMatch(/^PASSED.*reconnects/s);
+});
+
+// These runs are too short for an answer that holds on a busy machine.
+test('the search measures the store', () => {
+  const short = search!.replace('3s', '200ms').replace('p99 < 20ms', 'errors < 50%');
+  const flags = '--from 50 --to 50 --repeats 1 --warm-up 0s --no-busy-poll --no-charts';
+  expect(shell(`${short} ${flags}`, [0, 4, 5])).toContain('errors < 50%');
+});
+
+test('the comparison measures both builds', () => {
+  expect(shell(`${compare} --duration 100ms --warm-up 0s --max-time 1s --no-charts`, [0, 4, 5])).toMatch(
+    /old.*new|new.*old/,
+  );
+});
+
+test('the store loses nothing when it is killed', () => {
+  const short = crash!
+    .replace('500', '100')
+    .replace('15s', '1s')
+    .replace('5s kill leader 2s', '500ms kill leader 100ms');
+  const { verification, faults } = JSON.parse(shell(`${short} --no-busy-poll --no-charts --json`, [0, 5]));
+  expect(faults).toMatchObject([{ kind: 'kill' }]);
+  expect(verification).toMatchObject({ broken: [], audit: { unread: 0 }, writeOnce: { lost: 0, unread: 0 } });
+  expect(verification.writeOnce.acknowledged).toBeGreaterThan(0);
 });

@@ -25,7 +25,7 @@ import { prepareRun } from '../run/prepare-run.js';
 import { commandText } from '../workload/custom-commands/command-template.js';
 import { describeSpec } from '../workload/generators/index.js';
 
-type CheckArguments = RunArguments & { file?: string | undefined };
+type CheckArguments = RunArguments & { file?: string | undefined; connect?: boolean | undefined };
 
 const configurationExitCode = 3;
 
@@ -34,7 +34,12 @@ export const checkCommand: CommandModule<object, CheckArguments> = {
   describe: 'Check a configuration and print the plan, without running it',
   builder: (yargs) =>
     declareFlags(
-      yargs.positional('file', { type: 'string', describe: 'Configuration file, as for --config' }),
+      yargs
+        .positional('file', { type: 'string', describe: 'Configuration file, as for --config' })
+        .option('connect', {
+          type: 'boolean',
+          describe: 'Also try the driver against the store, with a few keys under a prefix of its own',
+        }),
     ) as unknown as Argv<CheckArguments>,
   handler: async (given) => {
     process.exitCode = await check(given);
@@ -50,7 +55,13 @@ async function check(given: CheckArguments): Promise<number> {
       series === undefined ? [await prepareRun(config, given)] : await prepareTests(series, () => {});
     const checked = [];
     for (const run of runs) checked.push({ plan: run.plan, notes: run.notes, hash: await checkRun(run) });
+    if (given.connect === true) {
+      const { reportDriverCheck } = await import('./report-driver-check.js');
+      return await reportDriverCheck(runs[0]!, given.json === true);
+    }
     console.log(given.json ? checkedJson(checked) : checkedText(checked));
+    if (!given.json && 'path' in runs[0]!.found.reference)
+      console.log('The driver was not run. To try it against the store, add --connect.');
     return 0;
   } catch (error) {
     if (!given.json || !(error instanceof ConfigurationError)) throw error;

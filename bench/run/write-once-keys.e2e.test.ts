@@ -79,7 +79,7 @@ async function fileStore(folder: string, { name = 'String(key)', beforeGet = '',
 test('a hidden loss is inconclusive, and a pass without write-once keys says what it could not see', async () => {
   await withFolder(async (folder) => {
     const verify = { writeOnceRate: 0 };
- const healthy = await verified(folder, { ...(await fileStore(folder, {})), verify });
+    const healthy = await verified(folder, { ...(await fileStore(folder, {})), verify });
     expect([healthy.code, healthy.check.reason]).toEqual([0, expect.stringContaining('would not show')]);
     const beforeGet = 'if (typeof key === "number" && ++count === 100) rmSync(file);';
     const { code, check } = await verified(folder, await fileStore(folder, { beforeGet }));

@@ -4,19 +4,26 @@
 import { portedDriver } from 'rkv';
 import { RkvClient } from 'rkv/server';
 
+const encoded = (key) => (typeof key === 'number' ? String(key) : key);
+
 export default portedDriver({
   name: 'tutorial',
+  defaultEndpoint: `127.0.0.1:${process.env.RKV_PORT ?? 6379}`,
 
-  async new(id) {
-    const client = await RkvClient.connect({ host: '127.0.0.1', port: Number(process.env.RKV_PORT ?? 6379) });
+  async new(id, { endpoints: [{ host, port }] }) {
+    const client = await RkvClient.connect({ host, port });
     return ['ok', { id, client, existing: [] }];
   },
 
   async run(operation, keygen, valuegen, state) {
     const { client, existing } = state;
-    if (operation === 'get') await client.get(String(keygen()));
-    else if (operation === 'put') {
-      const key = String(keygen());
+    if (operation === 'get') {
+      // Unlike the original, this reports what it read.
+      const { value } = await client.get(encoded(keygen()));
+      return value === null ? { kind: 'missing' } : { kind: 'ok', value };
+    }
+    if (operation === 'put') {
+      const key = encoded(keygen());
       await client.put(key, valuegen());
       existing.push(key);
     } else if (existing.length > 0) {

@@ -9,9 +9,10 @@ type OrPromise<T> = T | Promise<T>;
 
 /**
  * What `run` returns or throws. In `['ok', number, state]`, the number is a latency in microseconds that the
- * driver measured.
+ * driver measured. An `Outcome` leaves the state as it is.
  */
 export type PortedResult<State> =
+  | Outcome
   | readonly ['ok' | 'silent' | readonly ['ok' | 'silent', number], State]
   | readonly ['ok', number, State]
   | readonly ['error', unknown, State]

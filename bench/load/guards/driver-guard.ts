@@ -44,7 +44,11 @@ export class DriverGuard {
     const driver = this.#driver;
     const { name, delivery, isTemporary } = driver;
     // Spreading the driver would lose these if it is an instance of a class.
-    const described = { name, ...(delivery && { delivery }), ...(isTemporary && { isTemporary: isTemporary.bind(driver) }) };
+    const described = {
+      name,
+      ...(delivery && { delivery }),
+      ...(isTemporary && { isTemporary: isTemporary.bind(driver) }),
+    };
     if (driver.openTicketed === undefined)
       return { ...driver, ...described, open: (workerId, options) => this.#open(workerId, options) };
     return {

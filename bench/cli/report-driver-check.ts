@@ -1,0 +1,43 @@
+// `rkv bench check --connect` tries the driver against its store, and prints one line for each check.
+import { ExitCode } from '../../platform/exit-codes.js';
+import { combineOutcomes } from '../../results/checks.js';
+import { onUnhandledError } from '../load/guards/unhandled-errors.js';
+import { checkDriver } from '../run/driver-check/check-driver.js';
+import { untilInterrupted } from '../run/interruption.js';
+import type { PreparedRun } from '../run/prepare-run.js';
+
+const exitCodes = {
+  passed: ExitCode.success,
+  failed: ExitCode.checkFailed,
+  inconclusive: ExitCode.inconclusive,
+};
+
+/** Resolves with the exit code. */
+export function reportDriverCheck({ plan, found, notes }: PreparedRun, asJson: boolean): Promise<number> {
+  const unhandled: string[] = [];
+  onUnhandledError((description) => {
+    unhandled[0] ??= description;
+  });
+  for (const note of notes) console.error(note);
+  return untilInterrupted(async (signal) => {
+    const checks = await checkDriver({ plan, found, signal, unhandled, note: console.error }).catch(
+      (error: unknown) => {
+        if (!signal.aborted) throw error;
+        return [];
+      },
+    );
+    if (signal.aborted) return ExitCode.interrupted;
+    const outcome = combineOutcomes(checks.map((check) => check.outcome));
+    const passed = checks.filter((check) => check.outcome === 'passed').length;
+    const lines = [
+      `${outcome.toUpperCase()}: driver "${found.driver.name}" passed ${passed} of ${checks.length} checks`,
+      ...checks.map(
+        (check) => `  ${check.outcome.padEnd(12)}  ${check.name}${check.reason ? `: ${check.reason}` : ''}`,
+      ),
+    ];
+    console.log(
+      asJson ? JSON.stringify({ ok: outcome === 'passed', outcome, checks }, null, 2) : lines.join('\n'),
+    );
+    return exitCodes[outcome];
+  });
+}

@@ -1,0 +1,197 @@
+// A driver with each of the usual mistakes: the check names it, and a run does not blame the store for it.
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { expect, onTestFinished, test } from 'vitest';
+import starter from '../../../drivers/starter.js';
+import { resultsSchema } from '../../../results/schema.js';
+import type { Driver } from '../../config/driver.js';
+import { runRkv, withFolder } from '../../testing/run-rkv.js';
+import { prepareRun } from '../prepare-run.js';
+import { checkDriver, type DriverCheck } from './check-driver.js';
+
+/** Serves lines of `OPERATION KEY VALUE` in hexadecimal, and resets a connection at the load's put number `resetAt`. */
+async function startServer(
+  resetAt = 0,
+): Promise<{ store: string; data: Map<string, string>; written: string[] }> {
+  const [data, written] = [new Map<string, string>(), [] as string[]];
+  let puts = 0;
+  const server = createServer({ noDelay: true }, (socket) => {
+    createInterface(socket)
+      .on('error', () => {})
+      .on('line', (line) => {
+        const [operation, key = '', value = ''] = line.split(' ');
+        const name = Buffer.from(key, 'hex').toString();
+        if (operation === 'put' && !name.startsWith('rkv-') && ++puts === resetAt)
+          return void socket.resetAndDestroy();
+        if (operation !== 'get') written.push(name);
+        if (operation === 'put') data.set(key, value);
+        if (operation === 'delete') data.delete(key);
+        socket.write(`${operation === 'get' ? (data.get(key) ?? '-') : ''}\n`);
+      });
+    socket.on('error', () => {});
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  return { store: `mine://127.0.0.1:${(server.address() as AddressInfo).port}`, data, written };
+}
+
+/** It never reconnects, handles no error, and decodes keys. */
+const careless = `import { connect } from 'node:net';
+  export default { name: 'careless', operations: ['get', 'put', 'delete'], open(_, { endpoints: [endpoint] }) {
+    let text = '', settle;
+    const socket = connect(endpoint).on('close', () => settle?.({ kind: 'failed', code: 'closed' })).on('data', (chunk) => {
+      if (!(text += chunk).endsWith('\\n')) return;
+      settle(text === '-\\n' ? { kind: 'missing' } : { kind: 'ok', value: Buffer.from(text, 'hex') });
+      text = '';
+    });
+    return { close: () => socket.end(), run: (operation, drawKey, drawValue) => new Promise((resolve) => {
+      settle = resolve;
+      socket.write([operation, Buffer.from(String(drawKey())).toString('hex'), drawValue().toString('hex')].join(' ') + '\\n');
+    }) };
+  } };`;
+
+function rkv(command: string, driver: string): Promise<{ code: number | null; json: unknown }> {
+  return withFolder(async (folder) => {
+    await writeFile(join(folder, 'driver.mjs'), driver);
+    const { code, stdout, stderr } = await runRkv(
+      ['bench', ...command.split(' '), '--driver', './driver.mjs', '--json'],
+      folder,
+    );
+    expect(stdout, stderr).not.toBe('');
+    return { code, json: JSON.parse(stdout) };
+  });
+}
+
+async function verified(flags: string, driver: string) {
+  const { code, json } = await rkv(
+    `run ${flags} --verify --workers 1 --operations get=1,put=1 --no-charts`,
+    driver,
+  );
+  const results = resultsSchema.parse(json);
+  return { code, ...results, flaws: results.verdict.flaws!.map((flaw) => flaw.code) };
+}
+
+const unmet = (checks: DriverCheck[]): string[] =>
+  checks.flatMap(({ name, outcome }) => (outcome === 'passed' ? [] : [name]));
+
+async function unmetBy(driver: Driver): Promise<string[]> {
+  const prepared = await prepareRun({}, {}, undefined, { driver });
+  return unmet(
+    await checkDriver({ ...prepared, signal: new AbortController().signal, note() {}, unhandled: [] }),
+  );
+}
+
+function mapDriver(
+  mapOf: () => Map<unknown, Buffer>,
+  keyOf = (key: Buffer): unknown => key.join?.(),
+  keep = (value: Buffer): Buffer => Buffer.from(value),
+): Driver {
+  return {
+    name: 'map',
+    operations: ['get', 'put'],
+    open() {
+      const map = mapOf();
+      return {
+        run(operation, drawKey, drawValue) {
+          const key = keyOf(drawKey() as Buffer);
+          if (operation === 'put') map.set(key, keep(drawValue()));
+          return map.has(key) ? { kind: 'ok', value: map.get(key) } : { kind: 'missing' };
+        },
+      };
+    },
+  };
+}
+
+test('the check names the mistakes of a network driver, and leaves no key behind', async () => {
+  const { store, data, written } = await startServer();
+  const { code, json } = await rkv(`check --connect --store ${store}`, careless);
+  expect([code, ...unmet((json as { checks: DriverCheck[] }).checks)]).toEqual([
+    4,
+    'keeps binary keys apart',
+    'reconnects after its connection is cut',
+    'leaves no error unhandled',
+  ]);
+  expect(new Set(written.map((key) => key.slice(0, 10)))).toEqual(new Set(['rkv-check-']));
+  expect(data.size).toBe(0);
+});
+
+test('the check names the mistakes of an in-process driver', async () => {
+  const map = new Map();
+  expect(
+    await unmetBy(
+      mapDriver(
+        () => map,
+        undefined,
+        (value) => value,
+      ),
+    ),
+  ).toEqual(['copies a value that it keeps']);
+  expect(await unmetBy(mapDriver(() => new Map()))).toEqual(['shares data between sessions']);
+});
+
+test('the check overwrites nothing through a driver that maps all keys to one', async () => {
+  const map = new Map([[0, Buffer.from('precious')]]);
+  expect(
+    await unmetBy(
+      mapDriver(
+        () => map,
+        () => 0,
+      ),
+    ),
+  ).not.toEqual([]);
+  expect(String(map.get(0))).toBe('precious');
+});
+
+test('the drivers that rkv generates and prints pass the check', async () => {
+  expect(await unmetBy(starter)).toEqual([]);
+  const page = await readFile('docs/guides/use-as-a-library.md', 'utf8');
+  const [, printed] = /driver: (\{.*?\n {4}\}),/s.exec(page)!;
+  expect(await unmetBy(new Function('store', `return ${printed}`)(new Map()))).toEqual([]);
+  const tutorial = [
+    '--driver',
+    join(process.cwd(), 'docs/examples/tutorial-driver.mjs'),
+    '--store',
+    `node ${join(process.cwd(), 'bin/rkv.js')} server --port {port} --link-port 0 --ring-size 8`,
+  ];
+  const { stdout, stderr } = await withFolder((folder) =>
+    runRkv(['bench', 'check', '--connect', '--timeout', '60s', ...tutorial], folder),
+  );
+  expect(stdout, stderr).toMatch(/^PASSED/);
+});
+
+test('a run survives a driver that neither handles an error nor reconnects', async () => {
+  const { store } = await startServer(5);
+  const { run, total, flaws, verification } = await verified(
+    `--store ${store} --max-operations 100 --timeout 2s`,
+    careless,
+  );
+  expect([run.end, total.ok + total.failed, verification!.broken]).toEqual(['completed', 100, []]);
+  expect(total.ok).toBeGreaterThan(90);
+  expect(flaws).toEqual(expect.arrayContaining(['driver-not-reconnected', 'driver-error-unhandled']));
+});
+
+test('keys that the driver merged make --verify inconclusive', async () => {
+  const { store } = await startServer();
+  const { code, flaws, verification } = await verified(
+    `--store ${store} --max-operations 200 --key-generator int_to_bin_bigendian(uniform_int:255)`,
+    careless,
+  );
+  expect([code, verification!.broken, flaws[0]]).toEqual([5, [], 'driver-decodes-keys']);
+});
+
+test('a store that keeps the buffers of its values is not called corrupt', async () => {
+  const keeping = `const map = new Map();
+    export default { name: 'keeping', forgetsAtClose: true, open: () => ({ run(operation, drawKey, drawValue) {
+      const key = drawKey();
+      if (operation === 'put') map.set(key, drawValue());
+      return map.has(key) ? { kind: 'ok', value: map.get(key) } : { kind: 'missing' };
+    } }) };`;
+  const { code, verification } = await verified(
+    '--max-operations 200 --key-generator uniform_int:5',
+    keeping,
+  );
+  expect([code, verification!.broken]).toEqual([0, []]);
+});

@@ -1,0 +1,79 @@
+// The sessions of a driver that is being checked. Every call has a deadline, and a key is written only after a read has
+// found it absent, so that even a driver that confuses keys overwrites nothing.
+import { randomBytes } from 'node:crypto';
+import { expectKind } from '../../../drivers/conformance-checks.js';
+import { type OpenDriver, openDriver, type Run } from '../../../drivers/open-driver.js';
+import type { Driver, DriverOptions } from '../../config/driver.js';
+import { isAnswer, within } from '../../load/guards/probe-session.js';
+import { UrlUse } from '../../load/guards/url-use.js';
+import { closeMsMax } from '../../load/load-plan.js';
+
+export class NoReply extends Error {}
+
+export class TrialSessions {
+  readonly driver: Driver;
+  readonly options: DriverOptions;
+  readonly prefix: string;
+  readonly #written = new Map<string, Buffer>();
+  /** They are closed together, because a driver's `close` may close a client that its sessions share. */
+  readonly #opened: OpenDriver[] = [];
+  readonly #afterClose: (() => void)[] = [];
+
+  constructor(driver: Driver, options: DriverOptions, keyPrefix = '') {
+    this.driver = driver;
+    this.options = options;
+    this.prefix = `${keyPrefix}rkv-check-${randomBytes(4).toString('hex')}-`;
+  }
+
+  key(name: string | number): Buffer {
+    return Buffer.concat([Buffer.from(this.prefix), Buffer.from(String(name), 'latin1')]);
+  }
+
+  /** Resolves with a session on which the store has answered a read. */
+  async open(endpoints = this.options.endpoints): Promise<OpenDriver> {
+    const url = new UrlUse(this.driver, { ...this.options, endpoints });
+    const opened = await this.#inTime(
+      'open',
+      openDriver(this.driver, url.options.endpoints, url.options.settings),
+    );
+    this.#opened.push(opened);
+    const run: Run = async (operation, key, value) => {
+      if (operation !== 'get' && typeof key !== 'number' && !this.#written.has(key.toString('hex'))) {
+        expectKind('get of a new key', await run('get', key), 'missing');
+        this.#written.set(key.toString('hex'), key);
+      }
+      return this.#inTime(operation, opened.run(operation, key, value));
+    };
+    expectKind('get', await run('get', this.key(0)), 'missing', 'ok');
+    if (url.problem !== undefined) throw new Error(url.problem);
+    return { ...opened, run, cas: (...request) => this.#inTime('cas', opened.cas(...request)) };
+  }
+
+  /** Deletes the written keys if the driver can, and closes all sessions. Resolves with the number of keys left. */
+  async close(): Promise<number> {
+    // The result says that keys are left, and the checks have already said why.
+    await this.#deleteKeys().catch(() => {});
+    await within(closeMsMax, Promise.allSettled(this.#opened.map(({ close }) => close())));
+    for (const release of this.#afterClose) release();
+    return this.#written.size;
+  }
+
+  /** Registers the release of something that a session needs for as long as it is open. */
+  afterClose(release: () => void): void {
+    this.#afterClose.push(release);
+  }
+
+  async #deleteKeys(): Promise<void> {
+    if (this.#written.size === 0 || this.driver.operations?.includes('delete') !== true) return;
+    const { run } = await this.open();
+    for (const [name, key] of this.#written)
+      if (isAnswer(await run('delete', key))) this.#written.delete(name);
+  }
+
+  async #inTime<T>(call: string, work: Promise<T>): Promise<T> {
+    const { timeoutMs } = this.options;
+    const settled = await within(timeoutMs, Promise.all([work]));
+    if (settled === undefined) throw new NoReply(`${call} did not return within ${timeoutMs} ms`);
+    return settled[0];
+  }
+}

@@ -1,0 +1,152 @@
+// Opens a driver for one worker outside a load, so that single operations can be run and their outcomes inspected.
+import {
+  type AtomicOperation,
+  type Driver,
+  type DriverOptions,
+  type Outcome,
+  type TicketedContext,
+  type TicketedOperation,
+  ticketFailed,
+  ticketMismatch,
+  ticketMissing,
+  ticketOk,
+} from '../bench/config/driver.js';
+
+/** Runs the read of a `cas`, then `meanwhile`, and then the conditional write, whose outcome it returns. */
+export type Cas = (
+  key: number | Buffer,
+  value: Buffer,
+  meanwhile?: () => Promise<unknown>,
+) => Promise<Outcome>;
+
+/** Runs one operation on an integer or binary key. The driver receives `value` as the generated value. */
+export type Run = (operation: string, key: number | Buffer, value?: Buffer) => Promise<Outcome>;
+
+export interface OpenDriver {
+  run: Run;
+  cas: Cas;
+  close(): Promise<void>;
+}
+
+/**
+ * Opens a driver for one worker, as a load thread does, so that a test can run single operations.
+ *
+ * @example
+ * const { run, close } = await openDriver(myDriver, [{ host: '127.0.0.1', port: 7000 }]);
+ * expect(await run('put', 1, Buffer.from('one'))).toEqual({ kind: 'ok' });
+ * await close();
+ */
+export async function openDriver(
+  driver: Driver,
+  endpoints: DriverOptions['endpoints'],
+  settings: DriverOptions['settings'] = {},
+): Promise<OpenDriver> {
+  const options: DriverOptions = {
+    endpoints,
+    connections: 'shared',
+    timeoutMs: 5000,
+    concurrentWorkers: 1,
+    settings,
+  };
+  if (driver.openTicketed !== undefined) return openTicketed(driver, options);
+  const own: number[] = [];
+  const ownPuts = { add: (key: number) => void own.push(key), pick: () => own[0] };
+  const session = await driver.open!(1, { ...options, ownPuts });
+  const run = async (
+    operation: string,
+    key: number | Buffer,
+    value: Buffer = Buffer.alloc(0),
+    expected?: Buffer | null,
+  ) =>
+    session.run(
+      operation,
+      () => key,
+      () => value,
+      expected,
+    );
+  return {
+    run,
+    async cas(key, value, meanwhile) {
+      const read = await run('get', key);
+      await meanwhile?.();
+      return run('cas', key, value, read.kind === 'ok' ? read.value : null);
+    },
+    close: async () => session.close?.(),
+  };
+}
+
+async function openTicketed(driver: Driver, options: DriverOptions): Promise<OpenDriver> {
+  const operations = ticketedOperationsOf(driver);
+  const failures: { code: string; definite: boolean; message: string }[] = [];
+  const slots = () => ({ buffers: [Buffer.alloc(0)], start: new Int32Array(1), end: new Int32Array(1) });
+  let settle: (outcome: Outcome) => void = () => {};
+  let seen: Buffer | undefined;
+  const context: TicketedContext = {
+    options,
+    workers: 1,
+    operations,
+    keys: slots(),
+    values: slots(),
+    expected: slots(),
+    keyIntegers: new Float64Array(1),
+    failure: (code, definite, message) => ticketFailed + failures.push({ code, definite, message }) - 1,
+    observe: (_ticket, source, start, end) => {
+      seen = Buffer.from(source.subarray(start, end));
+    },
+    arrived: () => {},
+    settled: () => {},
+    complete: (_ticket, result) => {
+      if (result === ticketOk) settle(seen === undefined ? { kind: 'ok' } : { kind: 'ok', value: seen });
+      else if (result === ticketMissing) settle({ kind: 'missing' });
+      else if (result === ticketMismatch) settle({ kind: 'mismatch' });
+      else settle({ kind: 'failed', ...failures[result - ticketFailed]! });
+    },
+  };
+  const session = await driver.openTicketed!(context);
+  const run: Run = (operation, key, value = Buffer.alloc(0)) =>
+    new Promise((resolve) => {
+      settle = resolve;
+      seen = undefined;
+      fill(context.keys, typeof key === 'number' ? Buffer.from(String(key)) : key);
+      fill(context.values, value);
+      context.keyIntegers[0] = typeof key === 'number' ? key : -1;
+      session.submit(
+        0,
+        operations.findIndex(({ name, atomic = name }) => atomic === operation),
+      );
+      session.flush();
+    });
+  const cas: Cas = async (key, value, meanwhile) => {
+    const read = await run('cas-read', key);
+    await meanwhile?.();
+    if (read.kind === 'ok') fill(context.expected!, read.value!);
+    const outcome = await run(read.kind === 'ok' ? 'cas-replace' : 'cas-create', key, value);
+    return outcome.kind === 'missing' ? { kind: 'mismatch' } : outcome;
+  };
+  return { run, cas, close: () => session.close() };
+}
+
+function ticketedOperationsOf({
+  operations = ['get', 'put', 'delete'],
+  atomicOperations = [],
+}: Driver): TicketedOperation[] {
+  const atomic: Record<AtomicOperation, TicketedOperation[]> = {
+    cas: [
+      { name: 'get', kind: 'get', atomic: 'cas-read' },
+      { name: 'cas', kind: 'put', atomic: 'cas-replace' },
+      { name: 'cas', kind: 'put', atomic: 'cas-create' },
+    ],
+    incr: [{ name: 'incr', kind: 'get', atomic: 'incr' }],
+  };
+  return [
+    ...operations.map(
+      (name): TicketedOperation => ({ name, kind: name === 'put' || name === 'delete' ? name : 'get' }),
+    ),
+    ...atomicOperations.flatMap((name) => atomic[name]),
+  ];
+}
+
+function fill(slots: TicketedContext['keys'], bytes: Buffer): void {
+  slots.buffers[0] = bytes;
+  slots.end[0] = bytes.length;
+}
