@@ -29,6 +29,7 @@ import {
   hashKey,
   historyNotes,
   isEarlierValue,
+  isNothing,
   KeyNames,
   kindRead,
   preloadSequenceFirst,
@@ -42,6 +43,7 @@ import {
 import { countersOf } from './counters-of.js';
 import { type FinalReadsContext, readBack } from './read-back.js';
 import { forEachRecord } from './recorded-operations.js';
+import { expiryProblem } from './store-expiry.js';
 import { writeHistory } from './write-history.js';
 import { WriteOnceKeys } from './write-once-keys.js';
 
@@ -69,6 +71,10 @@ export class RunVerification {
   /** The violations that are found outside the history: corrupt reads, and those of counters. */
   #mistakes = new ViolationList();
   #sawOtherKey = false;
+  #hasFinalMiss = false;
+  /** Set if keys are missing at the end, and the store may have expired them. */
+  #expiry: string | undefined;
+  readonly #createdMs = performance.now();
   /** The keys whose history says nothing about the store. */
   #skipped: ReadonlySet<number> = new Set();
   readonly #corruptReads: HistoryOperation[] = [];
@@ -140,6 +146,8 @@ export class RunVerification {
     const { kind, key } = operation;
     operation.callUs -= this.#startUs;
     operation.returnUs -= this.#startUs;
+    this.#hasFinalMiss ||=
+      operation.worker === auditorNumber && kind === kindRead && isNothing(operation.value);
     if (kind === kindBadValue) this.#noteCorruptRead(operation);
     else if (kind === kindIncrement) this.#counters.addIncrement(operation);
     else if (kind === kindCount) this.#counters.addRead(operation);
@@ -190,6 +198,13 @@ export class RunVerification {
     }
     await this.#auditLoad(context, unsettled);
     await this.#writeOnce?.readBack(unsettled ?? this.#audit.skipped ?? undefined);
+    const needsKeys = this.#plan.expect.some((one) => one !== 'integrity' && one !== 'nothing');
+    if (needsKeys && (this.#hasFinalMiss || this.#writeOnce?.result.lost))
+      this.#expiry = await expiryProblem(
+        verifyingLoad(context.plan),
+        driver,
+        performance.now() - this.#createdMs,
+      );
   }
 
   async #auditLoad(context: AuditContext, unsettled: string | undefined): Promise<void> {
@@ -314,9 +329,11 @@ export class RunVerification {
   #chooseKeys(ends: readonly ThreadEnd[], writeOnce: ReadonlySet<number>): string | undefined {
     const areMerged = this.#sawOtherKey && ends.some(({ driverMistakes }) => driverMistakes?.decodesKeys);
     this.#skipped = this.#names?.mixed ?? new Set();
-    if (!areMerged) return undefined;
+    if (!areMerged && this.#expiry === undefined) return undefined;
     const keys = this.#history.key.subarray(0, this.#history.count);
-    this.#skipped = new Set([...keys.filter((key) => !writeOnce.has(key)), ...this.#counters.keys]);
+    const affected = this.#expiry === undefined ? keys.filter((key) => !writeOnce.has(key)) : keys;
+    this.#skipped = new Set([...affected, ...this.#counters.keys]);
+    if (!areMerged) return this.#expiry;
     this.#mistakes = new ViolationList();
     this.#corruptReads.length = 0;
     return 'the driver turned different binary keys into the same string';

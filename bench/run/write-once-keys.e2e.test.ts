@@ -109,3 +109,20 @@ test('the final reads find writes that the store refused and applied, and so doe
     expect((await callRkv(['bench', 'verify', run.history])).code).toBe(4);
   });
 });
+
+test.each([
+  [1, 5, 'bucket b expires keys after'],
+  [3_600_000, 4, 'lost'],
+])('keys that are gone from a store with a TTL of %i ms give exit code %i', (ttlMs, exitCode, reason) =>
+  withFolder(async (folder) => {
+    const driver = join(folder, 'expiring.mjs');
+    await writeFile(
+      driver,
+      `export default { name: 'expiring', logsIn: true, operations: ['get', 'put'],
+        openMaintenance: async () => ({ place: 'bucket b', ttlMs: ${ttlMs}, close() {} }),
+        open: () => ({ run: (operation) => ({ kind: operation === 'get' ? 'missing' : 'ok' }) }) };`,
+    );
+    const { code, check } = await verified(folder, { driver, maxOperations: 40 });
+    expect([code, check.reason]).toEqual([exitCode, expect.stringContaining(reason)]);
+  }),
+);
