@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { transformSync } from 'esbuild';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -17,8 +18,10 @@ function blocks(language: string, page = 'guides/write-a-driver.md'): string[] {
   );
 }
 
-const [check, search, compare, crash] = blocks('sh').map((command) =>
-  command.trim().replace('ycsb-b:1000', 'ycsb-b:10'),
+const [check, ...runs] = blocks('sh').map((command) => command.trim());
+// The check shows that the TypeScript file loads. The runs save each of their threads from compiling it again.
+const [search, compare, crash] = runs.map((command) =>
+  command.replace('driver.ts', 'driver.js').replace('ycsb-b:1000', 'ycsb-b:10'),
 );
 
 beforeAll(() => {
@@ -32,6 +35,7 @@ beforeAll(() => {
   writeFileSync(join(app, 'package.json'), '{ "type": "module" }');
   for (const file of ['server.js', 'base/server.js']) writeFileSync(join(app, file), blocks('js')[0]!);
   writeFileSync(join(app, 'driver.ts'), blocks('ts')[0]!);
+  writeFileSync(join(app, 'driver.js'), transformSync(blocks('ts')[0]!, { loader: 'ts' }).code);
   writeFileSync(join(app, 'driver.test.ts'), blocks('ts', 'reference/driver-interface.md').at(-1)!);
 });
 

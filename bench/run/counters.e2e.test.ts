@@ -66,8 +66,15 @@ function storeThat(defect: Defect, store = new Map<string, Buffer>()) {
 }
 
 async function run(config: EmbeddedConfig) {
-  const common = { workers: 4, maxOperations: 300, keyGenerator: 'uniform_int:3', verify: true };
-  const { results } = await withFolder((folder) => runBench({ ...common, results: folder, ...config }));
+  const common = { workers: 4, maxOperations: 300, keyGenerator: 'uniform_int:3' };
+  // Write-once keys need the timer thread, which only the compiled code can start.
+  const verify = config.verify !== false && {
+    ...(typeof config.verify === 'object' && config.verify),
+    writeOnceRate: 0,
+  };
+  const { results } = await withFolder((folder) =>
+    runBench({ ...common, results: folder, ...config, verify }),
+  );
   const { verification, conclusion } = resultsSchema.parse(results);
   const found = Object.entries(verification?.violations ?? {}).flatMap(([kind, count]) =>
     count > 0 ? [kind] : [],
@@ -205,7 +212,7 @@ test('reads from a replica that lags are stale, and are not lost writes', async 
     driver: storeThat('has a frozen replica').driver,
     operations: { get: 1, put: 1 },
   });
-  // The replica never catches up, so a loss that later puts hid would look the same.
+  // This run has no write-once keys, so a loss that later puts hid would look the same.
   expect(outcomes['no-lost-writes']).toBe('inconclusive');
   expect(verification.lostWrites!.count).toBe(0);
   const { p50, p99, max } = verification.staleness.ageMs!;

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import starter from '../../../drivers/starter.js';
 import { resultsSchema } from '../../../results/schema.js';
 import type { Driver } from '../../config/driver.js';
+import { callRkv } from '../../testing/call-rkv.js';
 import { runRkv, withFolder } from '../../testing/run-rkv.js';
 import { prepareRun } from '../prepare-run.js';
 import { checkDriver, type DriverCheck } from './check-driver.js';
@@ -54,9 +55,11 @@ const careless = `import { connect } from 'node:net';
   } };`;
 
 function rkv(command: string, driver: string): Promise<{ code: number | null; json: unknown }> {
+  // The check runs the driver in the main thread, so it gets a process of its own.
+  const call = command.startsWith('check') ? runRkv : callRkv;
   return withFolder(async (folder) => {
     await writeFile(join(folder, 'driver.mjs'), driver);
-    const { code, stdout, stderr } = await runRkv(
+    const { code, stdout, stderr } = await call(
       ['bench', ...command.split(' '), '--driver', './driver.mjs', '--json'],
       folder,
     );
