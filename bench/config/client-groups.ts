@@ -7,7 +7,6 @@ import { isConstant } from '../workload/schedule/index.js';
 import { deliverOperation, isConsumer } from './delivery.js';
 import type { PlannedOperation } from './plan-operations.js';
 import type { BenchPlan, GroupPlan, LoadSettings, PlannedLoad } from './plan-types.js';
-import { loadFields } from './plan-types.js';
 
 export type LoadRole = 'requests' | 'produce' | 'consume' | 'idle';
 
@@ -153,7 +152,6 @@ export function groupsOf(plan: BenchPlan): ClientGroup[] {
 function planOf(load: PlannedLoad, plan: BenchPlan): GroupPlan {
   const { name, settings, startMs, durationMs } = load;
   const { loads: _, groupDefaults: _defaults, ...run } = plan;
-  for (const field of [...loadFields, 'groups']) Reflect.deleteProperty(run, field);
   if (name === '') return { ...run, ...settings };
   const { setup: _setup, teardown: _teardown, verify, ...inherited } = run;
   const isVerified = verify !== undefined && roleOf(settings) === 'requests';
@@ -219,5 +217,5 @@ export function withLoads(
     ...load,
     settings: { ...load.settings, ...changesOf(load.settings, index) },
   }));
-  return { ...plan, ...(!hasGroups(plan) && first!.settings), loads: [first!, ...others] };
+  return { ...plan, loads: [first!, ...others] };
 }

@@ -25,7 +25,7 @@ const hashedOrder =
   workload`.split(/\s+/);
 
 export function flatPlan(plan: BenchPlan): FlatPlan {
-  const { loads, groupDefaults, groups: _, ...run } = plan;
+  const { loads, groupDefaults, ...run } = plan;
   const flat = {
     ...run,
     ...(groupDefaults === undefined ? loads[0].settings : allGroups(plan, groupDefaults)),
@@ -42,7 +42,7 @@ export function splitPlan(plan: GroupPlan): { run: RunSettings; settings: LoadSe
 /** Returns a run that has this load alone. */
 export function runOf(plan: GroupPlan): BenchPlan {
   const { run, settings } = splitPlan(plan);
-  return { ...run, ...settings, loads: [{ name: '', settings }] };
+  return { ...run, loads: [{ name: '', settings }] };
 }
 
 function picked(plan: object, fields: readonly string[]): object {

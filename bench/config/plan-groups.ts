@@ -8,7 +8,7 @@ import { asideOf, groupsOf, operationsOf } from './client-groups.js';
 import { readLayer } from './config-layer.js';
 import { isCustomDriver } from './custom-drivers.js';
 import type { Driver } from './driver.js';
-import { flatPlan, splitPlan } from './flat-plan.js';
+import { splitPlan } from './flat-plan.js';
 import {
   asOrdinaryGroup,
   deliveryProblems,
@@ -70,7 +70,7 @@ export function planGroups(driver: Driver, given: readonly Layer[], resolve: Pla
   if (problems.length > 0) throw new ConfigurationError(problems);
   if (first === undefined) throw new ConfigurationError([{ path: 'groups', message: noSender }]);
   const defaults = splitPlan(run);
-  const plan: BenchPlan = { ...run, loads: [first, ...others], groupDefaults: defaults.settings };
+  const plan: BenchPlan = { ...defaults.run, loads: [first, ...others], groupDefaults: defaults.settings };
   problems.push(...togetherProblems(plan, top));
   const verify = configs.reduce<BenchConfig['verify']>(
     (below, config) => withWriteOnceRate(config.verify, below) ?? below,
@@ -83,7 +83,7 @@ export function planGroups(driver: Driver, given: readonly Layer[], resolve: Pla
     problems,
   );
   if (problems.length > 0) throw new ConfigurationError(problems);
-  return { ...plan, ...flatPlan(plan) };
+  return plan;
 }
 
 /** A rate of 0 leaves a group out, and with a producer its consumers. */

@@ -16,9 +16,7 @@ import type { PlannedStore } from './plan-store.js';
 import type { PlannedVerification } from './plan-verification.js';
 import type { SinkSpec } from './sink-spec.js';
 
-export interface BenchPlan extends RunSettings, LoadSettings {
-  /** Deprecated, like the fields of `LoadSettings` here: they are copies that nothing runs. Use `groupsOf`. */
-  groups?: Omit<PlannedLoad, 'settings'>[];
+export interface BenchPlan extends RunSettings {
   /** One load for each client group. A run without groups has one load with an empty name. */
   loads: readonly [PlannedLoad, ...PlannedLoad[]];
   /** The top level of a configuration with groups. No load runs it, but files record it and `setup` uses its keys. */

@@ -8,6 +8,7 @@ import { isSupported, oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { formatCount } from '../../results/text/formats.js';
 import { driverNameOf, startsStore } from '../config/bench-plan.js';
+import { groupPlans } from '../config/client-groups.js';
 import { readFlags, readLayer } from '../config/config-layer.js';
 import type { RunArguments } from '../config/flags.js';
 import { parseStoreSpec } from '../config/plan-store.js';
@@ -147,7 +148,7 @@ export async function prepareTests(
 async function isOnCluster({ plan }: PreparedRun): Promise<boolean> {
   if (plan.driver !== 'redis' || startsStore(plan)) return false;
   const { isRedisCluster } = await import('../../drivers/redis/redis.js');
-  const { endpoints, timeoutMs, driverOptions: settings } = plan;
+  const { endpoints, timeoutMs, driverOptions: settings } = groupPlans(plan)[0]!;
   return isRedisCluster({
     endpoints,
     timeoutMs,

@@ -6,8 +6,9 @@ import { groupPlans, wholeLoad, withDriverOptions } from '../config/client-group
 import { needProxy } from '../faults/planned-fault.js';
 import type { RemoteAgents } from '../load/agents/index.js';
 import { KeptThreads } from '../load/kept-threads.js';
-import { type LoadHost, localHost } from '../load/load-threads.js';
+import type { LoadHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
+import { localHost } from '../load/local-host.js';
 import { storeDataLines } from '../report/terminal/console-report.js';
 import { checkOwnNetwork } from '../stores/own-network-problems.js';
 import { StoreProbe } from '../stores/probes/store-probe.js';

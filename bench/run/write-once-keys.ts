@@ -8,7 +8,7 @@ import type { GroupPlan } from '../config/bench-plan.js';
 import type { Driver } from '../config/driver.js';
 import { deletesWriteOnceKeys, writeOnceKeysMax, writeOncePrefix } from '../config/plan-write-once.js';
 import type { OperationsReport } from '../load/load-plan.js';
-import { localHost } from '../load/load-threads.js';
+import { localHost } from '../load/local-host.js';
 import { auditorNumber, kindRefused } from '../load/operation-recorder.js';
 import { runUnmeasured } from '../load/unmeasured-load.js';
 import {

@@ -2,6 +2,7 @@
 
 import type { StoreDefinition } from '../../drivers/store/store-definition.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { groupPlans, threadsOf, wholeLoad } from '../config/client-groups.js';
 import type { PlannedLaunch, PlannedTopology } from '../config/plan-store.js';
 import { needOwnNetwork, nodeText } from '../faults/planned-fault.js';
 import { definitionOf } from './find-store.js';
@@ -44,7 +45,7 @@ async function launchStore(
   note(cluster === undefined ? `Starting ${label} ...` : `Starting ${label} with ${cluster.nodes} nodes ...`);
   const definition = await definitionOf(launch);
   const lost: string[] = [];
-  let pinned = launch.pin ? pinGenerator(plan.threads) : undefined;
+  let pinned = launch.pin ? pinGenerator(threadsOf(plan)) : undefined;
   const pinning = pinned && { store: pinned.store, generator: pinned.generator };
   let network: NodeNetwork | undefined;
   let group: NodeGroup | undefined;
@@ -57,7 +58,8 @@ async function launchStore(
   try {
     if (cluster !== undefined && needOwnNetwork(plan.faults))
       network = await NodeNetwork.create(cluster.nodes);
-    const shared = plan.threads * (plan.connectionsPerServer ?? 1);
+    // No load has more connections than workers.
+    const { concurrentWorkers } = wholeLoad(groupPlans(plan));
     group = await NodeGroup.start({
       definition,
       program,
@@ -68,7 +70,7 @@ async function launchStore(
       driverOptions: plan.driverOptions,
       failureTimeoutMs: cluster?.failureTimeoutMs ?? undefined,
       // The count is doubled, because the preload's connections may still be closing when the load connects.
-      connections: 2 * Math.max(plan.concurrentWorkers, shared) + spareConnections,
+      connections: 2 * concurrentWorkers + spareConnections,
       prefix: pinning && ['taskset', '-c', pinning.store],
       onLost: (node, report) => {
         lost.push(cluster === undefined ? label : nodeText(node));

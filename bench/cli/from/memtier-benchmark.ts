@@ -5,6 +5,7 @@ import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { reasonOf } from '../../../platform/rkv-error.js';
 import { counted } from '../../../results/format.js';
 import { startsStore } from '../../config/bench-plan.js';
+import { groupPlans } from '../../config/client-groups.js';
 import { readLayer } from '../../config/config-layer.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { prepareRun } from '../../run/prepare-run.js';
@@ -164,7 +165,7 @@ async function askShards(config: BenchConfigInput): Promise<number | undefined> 
   const { plan } = await prepareRun(config, {});
   if (plan.driver !== 'redis' || startsStore(plan)) return undefined;
   const { findMasters } = await import('../../../drivers/redis/redis.js');
-  const { endpoints, timeoutMs, driverOptions: settings } = plan;
+  const { endpoints, timeoutMs, driverOptions: settings } = groupPlans(plan)[0]!;
   const options = { endpoints, timeoutMs, settings, concurrentWorkers: 1, connections: 'shared' } as const;
   const { masters } = await findMasters(options).catch((error: unknown) => {
     throw new ConfigurationError(reasonOf(error));

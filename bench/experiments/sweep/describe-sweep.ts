@@ -6,6 +6,7 @@ import type { Results } from '../../../results/schema.js';
 import type { MeasuredSweep } from '../../../results/sweep.js';
 import { formatBytes, formatDurationMs } from '../../../results/text/formats.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
+import { hasGroups } from '../../config/client-groups.js';
 import { describeGroups, describeMode, describePhases, describeWorkers } from '../../config/describe-load.js';
 import { describeSpec } from '../../workload/generators/index.js';
 import { fillPlaceholders, type Parameter, placeholdersOf, valueText } from './parameters.js';
@@ -49,7 +50,7 @@ export function loadFacts(plan: BenchPlan): Record<string, string> {
     const { file, speed } = plan.trace;
     return { trace: `trace ${file}`, speed: `speed ${speed}`, workers: describeWorkers(plan) };
   }
-  if (plan.groups !== undefined)
+  if (hasGroups(plan))
     return {
       ...Object.fromEntries(
         describeGroups(plan).map((text) => [`group ${text.split(' ')[0]}`, `group ${text}`]),
@@ -57,13 +58,14 @@ export function loadFacts(plan: BenchPlan): Record<string, string> {
       phases: `${describePhases(plan)} per run`,
       ...(plan.faults.length > 0 && { faults: describeFaults(plan) }),
     };
+  const load = plan.loads[0].settings;
   return {
-    operations: plan.operations.map(({ name, weight }) => `${name} ${weight}`).join(' / '),
+    operations: load.operations.map(({ name, weight }) => `${name} ${weight}`).join(' / '),
     workers: describeWorkers(plan),
-    mode: describeMode(plan.mode),
+    mode: describeMode(load.mode),
     phases: `${describePhases(plan)} per run`,
-    keys: `keys ${describeSpec(plan.keyGenerator)}${plan.preload === undefined ? '' : ' (preloaded)'}`,
-    values: `values ${describeSpec(plan.valueGenerator)}`,
+    keys: `keys ${describeSpec(load.keyGenerator)}${load.preload === undefined ? '' : ' (preloaded)'}`,
+    values: `values ${describeSpec(load.valueGenerator)}`,
     ...(plan.faults.length > 0 && { faults: describeFaults(plan) }),
   };
 }

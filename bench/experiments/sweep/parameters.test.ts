@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { propertyRuns } from '../../../platform/testing/property-runs.js';
+import { groupPlans } from '../../config/client-groups.js';
 import { splitValues } from './parameters.js';
 import { planSweep, type SweepRequest } from './plan-sweep.js';
 
@@ -43,7 +44,7 @@ describe('planning a sweep', () => {
     });
     expect(sweep.points).toHaveLength(4);
     for (const store of [0, 1])
-      expect((await sweep.prepare(3, store)).plan).toMatchObject({
+      expect(groupPlans((await sweep.prepare(3, store)).plan)[0]).toMatchObject({
         concurrentWorkers: 4,
         valueGenerator: ['fixed_bin', 9],
         connections: 'per-worker',
@@ -57,14 +58,17 @@ describe('planning a sweep', () => {
       flags: { store: ['rkv --nodes {threads} --n 1 --r 1 --w 1'] },
       vary: ['threads=1,2'],
     });
-    expect((await sweep.prepare(1, 0)).plan).toMatchObject({ threads: 1, cluster: { nodes: 2 } });
+    expect(groupPlans((await sweep.prepare(1, 0)).plan)[0]).toMatchObject({
+      threads: 1,
+      cluster: { nodes: 2 },
+    });
   });
 
   test('takes lists from a configuration, which flags override', async () => {
     const vary = { concurrentWorkers: [1, 2], operations: [{ get: 1 }, { put: 1 }], busyPoll: [true, false] };
     const sweep = await plan({ config: { stores: urls, vary, repeats: 5 }, flags: {}, vary: ['workers=7'] });
     expect(sweep).toMatchObject({ repeats: 5, stores: [{ label: 'a' }, { label: 'b' }] });
-    expect((await sweep.prepare(3, 1)).plan).toMatchObject({
+    expect(groupPlans((await sweep.prepare(3, 1)).plan)[0]).toMatchObject({
       concurrentWorkers: 7,
       operations: [{ name: 'put' }],
       busyPoll: false,

@@ -2,8 +2,9 @@
 import { EventEmitter } from 'node:events';
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { FromLoadThread, LoadPlan } from '../load-plan.js';
-import { hostOf, type LoadHost } from '../load-threads.js';
+import type { LoadHost } from '../load-threads.js';
 import { dismiss, type LoadThread, startWorker } from '../load-worker.js';
+import { hostOf } from '../local-host.js';
 import type { TimerLine } from '../precise-timer.js';
 import type { PausedMessage, SliceBatch, ToSharedThread } from './shared-thread.js';
 

@@ -2,8 +2,9 @@
 // any other. It withholds "ready" until all loads can begin, and everything after it until all have ended. No
 // run therefore starts its timers, writes its files or stops its store while another is prepared or measured.
 import type { LoadPlan, WindowReport } from '../load-plan.js';
-import { hostOf, type LoadHost, type LoadProbe } from '../load-threads.js';
+import type { LoadHost, LoadProbe } from '../load-threads.js';
 import type { LoadThread } from '../load-worker.js';
+import { hostOf } from '../local-host.js';
 import type { TimerLine } from '../precise-timer.js';
 import { type Baton, dropBaton, newBaton } from './baton.js';
 import type { SliceBatch } from './shared-thread.js';

@@ -5,7 +5,7 @@ import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
 import type { Driver } from '../../config/driver.js';
 import { waitMsMax } from '../../config/time-schema.js';
 import type { OperationsReport } from '../../load/load-plan.js';
-import { localHost } from '../../load/load-threads.js';
+import { localHost } from '../../load/local-host.js';
 import {
   busyWorkers,
   type LoadContext,
