@@ -87,3 +87,10 @@ test.each<[string, Partial<LoadPlan>]>([
   const plan = { ...basePlan, endpoints: [], durationMs: 5000, ...changes };
   expect(chooseRehearsal({ plan, driver: { name: 'map' }, line: undefined }, false)).toBe(rehearsal);
 });
+
+test('an open loop with a driver object is rehearsed', async () => {
+  const driver: Driver = { name: 'map', open: () => ({ run: () => ({ kind: 'ok' }) }) };
+  const plan = { ...basePlan, driver: { object: driver }, mode, durationMs: 100 };
+  const parts = { plan, driver, line: undefined, ownsThread: false, probe: new ThreadProbe() };
+  expect(await rehearse(parts)).toEqual({ rehearsal: 'brief' });
+});

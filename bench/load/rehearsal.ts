@@ -135,7 +135,8 @@ async function runRound(parts: RehearsalParts, onWindow?: (window: WindowReport)
     onEnd = resolve;
   });
   // The real plan was cloned from the main thread, which gives its objects other hidden classes than literals have.
-  const plan = structuredClone(parts.plan);
+  // A driver object cannot be cloned.
+  const plan = structuredClone({ ...parts.plan, driver: { name: parts.driver.name } });
   // In a real load, the observer of garbage collections sometimes queues an immediate behind the pacer's.
   const post: LoadParts['post'] = (message) => {
     if (message.kind === 'window') onWindow?.(message);
