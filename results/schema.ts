@@ -537,7 +537,8 @@ export const resultsSchema = z.object({
     rkv: z.string(),
     node: z.string(),
     /**
-     * The Git commit of the working directory, with `-dirty` if it had changes. Null outside a repository.
+     * The Git commit of the user's own program or driver, or else of the working directory, with `-dirty` if it had
+     * changes. Null outside a repository.
      */
     commit: z.string().nullable().optional(),
   }),

@@ -1,6 +1,5 @@
 // Measures the load generator and its machine during a run: CPU time, memory, event loop delay and garbage
 // collection. Also describes the machine and the software versions for results.json.
-import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { cpus, release, totalmem, type } from 'node:os';
 import { monitorEventLoopDelay, PerformanceObserver, performance } from 'node:perf_hooks';
@@ -303,16 +302,5 @@ export function machineFacts(): Results['machine'] {
 export function versionFacts(): Results['versions'] {
   // A package may import itself by its name, from the sources as well as from dist/.
   const { version } = createRequire(import.meta.url)('rkv/package.json') as { version: string };
-  return { rkv: version, node: process.version, commit: commitOfFolder() };
-}
-
-/** This spawns a process, so it must not be called during the load. */
-function commitOfFolder(): string | null {
-  const describe = ['describe', '--always', '--dirty', '--abbrev=40', '--exclude=*'];
-  try {
-    const output = execFileSync('git', describe, { stdio: ['ignore', 'pipe', 'ignore'], timeout: 2000 });
-    return output.toString('utf8').trim();
-  } catch {
-    return null;
-  }
+  return { rkv: version, node: process.version };
 }

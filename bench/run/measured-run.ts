@@ -18,6 +18,7 @@ import { mayBeInProcess } from '../load/in-process.js';
 import { plannedMs } from '../load/load-plan.js';
 import { type LoadHost, type LoadProbe, LoadThreads, type ThreadEnd } from '../load/load-threads.js';
 import { type ResourceTotals, versionFacts } from '../load/resource-probe.js';
+import { sideCommit } from '../load/side-commit.js';
 import { threadPlans } from '../load/thread-plans.js';
 import { recordedMax } from '../load/trace-recorder.js';
 import { type TraceFile, writeViolationsFile } from '../report/files/index.js';
@@ -152,7 +153,7 @@ export class MeasuredRun {
     const parts = this.#parts;
     // This runs Git, which is slow in a large checkout, so it starts now and overlaps with the threads'
     // startup.
-    const versions = versionFacts();
+    const versions = { ...versionFacts(), commit: sideCommit(plan, this.#options.found.reference) };
     const intervalMs = probeIntervalMs(plan, host);
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
     // Create the `MachineWatch` before the load threads are ready, so that V8 optimizes its timed calculation

@@ -23,9 +23,11 @@ test.each<[Details, string[]]>([
   const random = new Xoshiro128([1, 2, 3]);
   const noise = () => 0.02 * normal(random);
   const [a, b] = [runsOf(6, noise), runsOf(6, noise, factors)];
-  expect(clearlyWorse(a, b, { confidence: 0.95, isPaired: true }).map(({ metric }) => metric.name)).toEqual(
-    named,
-  );
+  expect(
+    clearlyWorse(a, b, { confidence: 0.95, isPaired: true })
+      .map(({ metric }) => metric.name)
+      .sort(),
+  ).toEqual(named);
   const { answer } = analyzeSweep(
     syntheticSweep({
       stores: ['a', 'b'],

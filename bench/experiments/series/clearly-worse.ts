@@ -68,7 +68,7 @@ export function detailsOf(results: Results): Details {
   );
 }
 
-/** Returns the metrics in which `side` is clearly worse, leaving out those that only repeat an earlier one. */
+/** Returns the metrics in which `side` is clearly worse, worst first, leaving out those that only repeat an earlier one. */
 export function clearlyWorse(
   reference: readonly Details[],
   side: readonly Details[],
@@ -90,7 +90,9 @@ export function clearlyWorse(
       : pooledInterval(left, right, confidence);
     return (isHigherBetter(metric) ? high < 0 : low > 0) ? [worse] : [];
   });
-  return found.filter((one, at) => !found.slice(0, at).some((earlier) => explains(earlier, one)));
+  return found
+    .filter((one, at) => !found.slice(0, at).some((earlier) => explains(earlier, one)))
+    .sort((one, other) => factorOf(other) - factorOf(one));
 }
 
 function isMaterial({ metric, a, b }: Worse, speed: number, tolerance = 0): boolean {
@@ -109,8 +111,11 @@ function explains(earlier: Worse, { metric, a, b }: Worse): boolean {
   const isAlike =
     unitOf(statistic) === unitOf(metric.statistic) &&
     latencies.indexOf(statistic) <= latencies.indexOf(metric.statistic);
-  const factor = (ratio: number): number => Math.max(ratio, 1 / ratio);
-  return isWithin && isAlike && factor(b / a) < newsFactor * factor(earlier.b / earlier.a);
+  return isWithin && isAlike && factorOf({ a, b }) < newsFactor * factorOf(earlier);
+}
+
+export function factorOf({ a, b }: Pick<Worse, 'a' | 'b'>): number {
+  return Math.max(a / b, b / a);
 }
 
 /** Returns text such as `12 ms against 2 ms (+500%)`. */

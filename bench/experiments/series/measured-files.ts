@@ -22,6 +22,7 @@ export function measuredFiles({ plan, found }: Pick<PreparedRun, 'plan' | 'found
   const launch = plan.store?.launch;
   if (launch !== undefined) {
     add('program', launch.program);
+    if (launch.command !== undefined) add('program', launch.command.source);
     if (isAbsolute(launch.definition)) add('store definition', launch.definition);
     for (const word of launch.args) if (storeInput.test(word)) add('file', word.replace(/^[^/]*=/, ''));
   }

@@ -118,3 +118,20 @@ describe('planning a sweep', () => {
     await expect(plan(request)).rejects.toThrow(message);
   });
 });
+
+test("a command keeps the placeholders that rkv fills in, and a driver's option can be varied", async () => {
+  const flags = {
+    store: [`own=${process.execPath} --title={host}:{port} {size}`],
+    driver: ['a=redis', 'b=redis'],
+  };
+  const sweep = await planSweep({
+    config: undefined,
+    flags,
+    vary: ['size=1,2', 'driver-option=database=3,database=4'],
+    repeats: '1',
+  });
+  const { plan } = await sweep.prepare(3, 1);
+  expect(sweep.stores.map(({ label }) => label)).toEqual(['a', 'b']);
+  expect(plan.store?.launch?.args).toEqual(['--title={host}:{port}', '2']);
+  expect(plan.driverOptions).toMatchObject({ database: 4 });
+});

@@ -12,7 +12,7 @@ import { groupsOf, hasGroups } from '../../config/client-groups.js';
 import { readLayer } from '../../config/config-layer.js';
 import { type BenchFlags, flagText, modeFlags } from '../../config/flags.js';
 import { flatPlan } from '../../config/flat-plan.js';
-import { driverOfStore, parseStoreSpec } from '../../config/plan-store.js';
+import { commandPlaceholders, driverOfStore, parseStoreSpec } from '../../config/plan-store.js';
 import { configOf } from '../../config/recorded-settings.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
@@ -164,7 +164,9 @@ function placeholdersIn(
 ): string[] {
   const varied = [...variedInFile, ...vary.map((text) => /^\s*(?:--)?([^=\s]+)/.exec(text)?.[1])];
   return [
-    ...placeholdersOf(specs),
+    ...placeholdersOf(specs).filter(
+      (name) => varied.includes(name) || specs.some((spec) => needsValues(name, spec)),
+    ),
     // The speed of a trace is not a flag of `bench run`, so it is varied like a placeholder.
     ...(flags.trace !== undefined && varied.includes('speed') ? ['speed'] : []),
   ];
@@ -267,12 +269,25 @@ function sideText({ store, driver }: SideSpec, showsDriver: boolean): string {
   return redactAll([store ?? [], words].flat().join(' '));
 }
 
+/** rkv fills in the address and the folder of a command itself. */
+function needsValues(name: string, spec: string): boolean {
+  return spec.includes(`{${name}}`) && !(isCommand(spec) && commandPlaceholders.some((one) => one === name));
+}
+
+function isCommand(spec: string): boolean {
+  try {
+    return parseStoreSpec(spec).type === 'command';
+  } catch {
+    return false;
+  }
+}
+
 function readStores(specs: readonly string[], problems: ConfigurationProblem[]) {
   const stores = specs.flatMap((spec) => {
     try {
       // Replace each placeholder after a colon with 1, so that the text parses. Such a placeholder is a port
       // or part of a path, and a number is valid in both.
-      const { label } = parseStoreSpec(spec.replace(/:\{[\w-]+\}/g, ':1'));
+      const { label } = parseStoreSpec(isCommand(spec) ? spec : spec.replace(/:\{[\w-]+\}/g, ':1'));
       return [{ spec, label: label.replace(/:1$/, (port) => (spec.includes(':{') ? '' : port)) }];
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;

@@ -3,7 +3,7 @@ import { counted } from '../../../results/format.js';
 import { sweepMetrics } from '../../../results/metrics.js';
 import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
 import { pointName } from '../../../results/sweep-text.js';
-import { clearlyWorse, type Details, type Worse, worseText } from '../series/clearly-worse.js';
+import { clearlyWorse, type Details, factorOf, type Worse, worseText } from '../series/clearly-worse.js';
 import { isUsable } from './rank-stores.js';
 import { runsByPoint, type Shortfall } from './unequal-work.js';
 
@@ -18,9 +18,8 @@ const inTable: readonly string[] = Object.values(sweepMetrics).map(({ statistic 
 
 /** Returns one paragraph, or none if the totals say everything. */
 export function detailsAnswer(sweep: MeasuredSweep, shortfalls: readonly Shortfall[]): string[] {
-  const sizeOf = ({ a, b }: Finding): number => Math.abs(Math.log(b / a));
   const alike = new Map<string, Finding[]>();
-  for (const finding of findingsOf(sweep, shortfalls).sort((a, b) => sizeOf(b) - sizeOf(a))) {
+  for (const finding of findingsOf(sweep, shortfalls).sort((a, b) => factorOf(b) - factorOf(a))) {
     const key = `${finding.metric.name} ${finding.store}`;
     alike.set(key, [...(alike.get(key) ?? []), finding]);
   }
