@@ -29,9 +29,11 @@ import {
 } from './operation-chart.js';
 import { type Painter, startPainter } from './painter.js';
 import { percentileChart } from './percentile-chart.js';
+import { drawProfiles } from './profile/draw-profiles.js';
 import { toPng, toSvg, writeChart } from './render.js';
 import { readReportAssets } from './report/assets.js';
 import type { Figure } from './report/figures.js';
+import type { Html } from './report/html.js';
 import { reportHtml } from './report/report.js';
 import { runsChart } from './runs-chart.js';
 import { searchChart } from './search-chart.js';
@@ -89,7 +91,8 @@ export async function drawFolder(directory: string, options: DrawRunOptions = {}
   }
   if (existsSync(inFolder('comparison.json'))) {
     const comparison = await readJson(inFolder('comparison.json'), comparisonReportSchema);
-    return [await draw(comparisonChart(comparison), inFolder('comparison.png'))];
+    const { paths } = await drawProfiles(directory, comparison.profiles ?? []);
+    return [await draw(comparisonChart(comparison), inFolder('comparison.png')), ...paths];
   }
   return drawRun(directory, options);
 }
@@ -125,9 +128,11 @@ async function drawRunWith(painter: Painter, directory: string, options: DrawRun
     png.catch(() => {});
     if (unwritten.push({ name, png }) > chartsAhead) await writeNext();
   }
+  const profiled = await drawProfiles(directory, run.results?.profile ? [run.results.profile] : []);
+  paths.push(...profiled.paths);
   // The report is built while the last charts are rasterized. The charts are written even if the report
   // fails.
-  const report = reportOf(directory, run, windows, figures);
+  const report = reportOf(directory, run, windows, { figures, profile: profiled.sections });
   report.catch(() => {});
   while (unwritten.length > 0) await writeNext();
   options.onChart?.(reportName);
@@ -141,7 +146,7 @@ async function reportOf(
   directory: string,
   run: RunTables,
   histograms: Map<string, HistogramWindow[]>,
-  figures: readonly DrawnFigure[],
+  { figures, profile }: { figures: readonly DrawnFigure[]; profile: readonly Html[] },
 ): Promise<string> {
   const figuresOf = (name: string | undefined) =>
     figures.filter(({ operation, isProof }) => operation === name && !isProof);
@@ -152,6 +157,7 @@ async function reportOf(
     histograms,
     curves: existsSync(measurements) ? await readMachineCurves(measurements) : [],
     figures: { run: figuresOf(undefined), operations, proofs: figures.filter(({ isProof }) => isProof) },
+    profile,
     assets: await readReportAssets(),
   });
 }

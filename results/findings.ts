@@ -3,11 +3,13 @@
 import * as z from 'zod';
 import { conclusionSchema, outcomeSchema } from './checks.js';
 import { percent } from './format.js';
+import { profileSchema } from './profile.js';
 
 /** JSON has no infinity, so null stands for an unbounded value. */
 const unboundedNumber = z.number().nullable();
 
 export const comparisonReportSchema = z.object({
+  profiles: z.array(profileSchema).optional(),
   design: z.enum(['pairs', 'groups', 'single']),
   /** Set if the runs of each pair took turns in slices. */
   slices: z.object({ sliceMs: z.number() }).optional(),

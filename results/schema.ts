@@ -7,6 +7,7 @@ import { conclusionSchema, outcomeSchema } from './checks.js';
 import { deliverySchema } from './delivery.js';
 import { annotationSchema, faultReportSchema, topologySchema } from './fault-schema.js';
 import { flawSchema } from './flaws.js';
+import { profileSchema } from './profile.js';
 import { failureClasses } from './tables.js';
 import { verificationSchema } from './verification-schema.js';
 
@@ -583,6 +584,8 @@ export const resultsSchema = z.object({
   teardownProblem: z.string().optional(),
   /** Files that are missing or truncated, for example because the disk was full. */
   unwritten: z.array(z.object({ file: z.string(), reason: z.string() })).optional(),
+  /** Set if `--profile` was given. */
+  profile: profileSchema.optional(),
   /** For each live metrics sink: the windows sent, the failures, and the first error. */
   sinks: z
     .array(

@@ -7,6 +7,7 @@ import { RkvError } from '../../platform/rkv-error.js';
 import type { Results } from '../../results/schema.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { groups, type RunArguments } from '../config/flags.js';
+import { type ProfileArguments, profileFlags, profileWish } from '../config/profile-flags.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import type { BenchConfigInput } from '../config/schema.js';
 import { prepareTests, runTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
@@ -27,7 +28,8 @@ import { checkRereadable } from '../stores/own-network-problems.js';
 import { dryRun, dryRunOption } from './dry-run.js';
 
 /** `--history` is not in the shared flag table, because commands that make several runs would overwrite the file. */
-type OneRunArguments = RunArguments & { history?: string | undefined; dryRun?: boolean | undefined };
+type OneRunArguments = RunArguments &
+  ProfileArguments & { history?: string | undefined; dryRun?: boolean | undefined };
 
 export const runCommand: CommandModule<object, OneRunArguments> = {
   command: 'run',
@@ -35,6 +37,8 @@ export const runCommand: CommandModule<object, OneRunArguments> = {
   builder: (yargs) =>
     declareFlags(yargs)
       .option('dry-run', dryRunOption)
+      .group(Object.keys(profileFlags), groups.results)
+      .options(profileFlags)
       .option('history', {
         type: 'string',
         requiresArg: true,
@@ -64,8 +68,10 @@ export async function runConfigured(
   const series = testSeriesOf(config, given);
   const implied = given.history === undefined ? undefined : { verify: true };
   if (series === undefined) return runPrepared(await prepareRun(config, given, implied), given);
-  if (implied !== undefined)
-    throw new RkvError('--history needs a single run; choose one test of the workload');
+  if (implied !== undefined || profileWish(given) !== undefined)
+    throw new RkvError(
+      `${implied ? '--history' : '--profile'} needs a single run; choose one test of the workload`,
+    );
   if (given.dryRun) return dryRun(await prepareTests(series, console.error), given);
   return runTests(series);
 }
@@ -116,6 +122,7 @@ async function runAndReport(
     charts: given.charts,
     strict: given.strict,
     history: given.history,
+    profiler: await profilerOf(prepared, given),
     onMeasured: ({ results, folder }) => {
       reported = results.unwritten ?? [];
       if (!given.json) console.log(renderReport(results, folder, { verbose: given.verbose }));
@@ -129,6 +136,13 @@ async function runAndReport(
   else for (const line of unwrittenLines(results, reported)) console.log(line);
   if (given.junit !== undefined) await writeJunit(given.junit, junitSuiteOf(results));
   return outcome;
+}
+
+async function profilerOf(run: Pick<PreparedRun, 'plan' | 'found'>, given: ProfileArguments) {
+  const wish = profileWish(given);
+  if (wish === undefined) return undefined;
+  const { Profiler, subjectOf } = await import('../experiments/profile/profiler.js');
+  return new Profiler(subjectOf([run], wish));
 }
 
 function junitSuiteOf(results: Results): JunitSuite {

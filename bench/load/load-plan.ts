@@ -3,6 +3,7 @@
 
 import type { Routes } from '../../drivers/wire/routes.js';
 import type { Rehearsal, Results } from '../../results/schema.js';
+import type { Stacks } from '../../results/stacks.js';
 import type { GroupRole } from '../config/client-groups.js';
 import type { PlannedDelivery } from '../config/delivery.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
@@ -16,6 +17,8 @@ import type { LoadMode } from '../workload/schedule/index.js';
 import type { RecordedChunk } from '../workload/trace/index.js';
 import type { PlannedTrace } from '../workload/trace/trace.js';
 import type { DriverReference } from './find-driver.js';
+import type { LoadProfiling } from './profiled-load.js';
+import type { Edge } from './v8-sampler.js';
 
 export interface LoadPlan {
   driver: DriverReference;
@@ -28,6 +31,7 @@ export interface LoadPlan {
   thread: number;
   /** Omitted for a rehearsal, a preload and other loads that are in no result. */
   isMeasured?: true;
+  profiling?: LoadProfiling;
   role?: GroupRole;
   /** `thread` and `workerIds` count within the client group. These place them in the run. */
   runThread?: number;
@@ -150,6 +154,8 @@ export type FromLoadThread =
   /** The driver could not be opened; nothing has been measured. */
   | { kind: 'refused'; message: string }
   | WindowReport
+  /** Sent only in a profiled run. */
+  | { kind: 'edge'; edge: Edge }
   | { kind: 'samples'; samples: Float64Array }
   | OperationsReport
   | ({ kind: 'trace' } & RecordedChunk)
@@ -166,6 +172,8 @@ export type FromLoadThread =
        */
       wakeLateMs?: number | undefined;
       rehearsal?: Rehearsal;
+      /** Set if the thread profiled itself. */
+      stacks?: Stacks | undefined;
       /** Set if the store ran inside the thread. */
       inProcess?: Results['inProcess'];
       /** Whether an open loop busy-polled instead of sleeping. */

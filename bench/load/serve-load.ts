@@ -20,6 +20,7 @@ import {
 } from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
 import type { TimerLine } from './precise-timer.js';
+import type { ProfiledLoad } from './profiled-load.js';
 import { rehearse } from './rehearsal.js';
 import { ThreadProbe } from './resource-probe.js';
 
@@ -50,6 +51,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
   const { plan, port, line, ownsThread, abandon, gate, kept } = served;
   const { clock = new LoadClock(), probe = new ThreadProbe() } = served;
   let load: DriverLoad | undefined;
+  let profiled: ProfiledLoad | undefined;
   let isBegun = false;
   let isStopped = false;
   let startLateMs = 0;
@@ -80,6 +82,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
     setTimeout(() => {
       probe.start();
       startLateMs = Math.max(0, clock.nowUs() / 1000);
+      profiled?.followClock();
       load!.begin();
       if (isStopped) load!.stop();
     }, waitMs);
@@ -87,6 +90,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
 
   try {
     load = await opening;
+    profiled = await profile(served, clock);
     post({ kind: 'ready' });
   } catch (error) {
     post({ kind: 'refused', message: reasonOf(error) });
@@ -98,12 +102,27 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
     load!.flush();
     const timeout = setTimeout(abandon, closeMsMax);
     const facts = load!.facts();
-    post({ kind: 'finished', end, reason, startLateMs, ...facts });
+    post({
+      kind: 'finished',
+      end,
+      reason,
+      startLateMs,
+      ...facts,
+      ...(profiled && { stacks: profiled.stop() }),
+    });
     if (kept !== undefined && facts.inProcess !== undefined) kept.keep(load!);
     else await load!.close().catch(() => {});
     clearTimeout(timeout);
     port.close();
   }
+}
+
+async function profile({ plan, port }: ServedLoad, clock: LoadClock): Promise<ProfiledLoad | undefined> {
+  if (plan.profiling === undefined) return undefined;
+  const { ProfiledLoad } = await import('./profiled-load.js');
+  return new ProfiledLoad(plan.profiling, clock, (edge) =>
+    port.postMessage({ kind: 'edge', edge } satisfies FromLoadThread),
+  );
 }
 
 /** Loads the driver, rehearses, and opens the sessions. */

@@ -4,7 +4,7 @@ import { formatRate, isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { formatCount, formatPercentileMs } from '../../results/text/formats.js';
 import { codeSpan, markdownTable, markdownText } from '../../results/text/markdown.js';
-import { type Part, partsOf, type Table } from '../../results/text/report-model.js';
+import { type Part, partsOf, type Section, type Table } from '../../results/text/report-model.js';
 import { describeReport } from '../../results/text/run-report.js';
 import { isLowerBound } from '../../results/unanswered.js';
 import { describeMode } from '../config/describe-load.js';
@@ -18,9 +18,17 @@ export function runMarkdown(results: Results): string {
   const { verdict, failover, operations, errors, load, findings, setup, output } = report;
   // The title already names the verdict.
   const reasons = { ...verdict, parts: verdict.parts.slice(1) };
-  const parts = [reasons, failover, operations, errors, load, ...findings, ...setup, output].flatMap(
-    (section) => partsOf(section, 'brief'),
-  );
+  const parts = [
+    reasons,
+    failover,
+    operations,
+    errors,
+    load,
+    ...findings,
+    ...setup,
+    report.profile,
+    output,
+  ].flatMap((section) => partsOf(section, 'brief'));
   return [
     `### ${title(results)}`,
     '',
@@ -34,6 +42,10 @@ export function runMarkdown(results: Results): string {
     .replace(/\n{3,}/g, '\n\n');
 }
 
+export function sectionMarkdown(section: Section): string {
+  return partsOf(section, 'brief').flatMap(partLines).join('\n').trim();
+}
+
 function partLines(part: Part): string[] {
   if ('rows' in part) return ['', ...tableLines(part), ''];
   const text = markdownText('note' in part ? part.note : `${part.name}: ${part.text}`);
@@ -45,7 +57,10 @@ function tableLines({ columns, rows }: Table): string[] {
   const cell = (text: string, index: number): string =>
     columns[index]!.kind === 'name' ? codeSpan(text) : text.split('|').map(markdownText).join('|');
   return markdownTable(
-    [columns.map(({ heading }) => heading), ...rows.map(({ cells }) => cells.map(cell))],
+    [
+      columns.map(({ heading }) => heading.split('|').map(markdownText).join('|')),
+      ...rows.map(({ cells }) => cells.map(cell)),
+    ],
     columns.flatMap(({ kind = 'number' }, index) => (kind === 'number' ? [] : [index])),
   );
 }

@@ -33,6 +33,7 @@ import { RunCollector } from './run-collector.js';
 import { deliveriesOf, removeTopics, withOwnTopics } from './run-delivery.js';
 import { RunFaults, type RunFaultsOptions } from './run-faults.js';
 import { RunFiles } from './run-files.js';
+import type { RunProfiler } from './run-profiler.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import type { RunVerification } from './run-verification.js';
 
@@ -61,6 +62,7 @@ export interface RunOptions {
   history?: string | undefined;
   /** The live page, if there is one. */
   watch?: RunWatch | undefined;
+  profiler?: RunProfiler | undefined;
 }
 
 interface MeasuredRunOptions extends RunOptions {
@@ -129,7 +131,7 @@ export class MeasuredRun {
         onSamples: (samples, thread) => parts.collector!.samples(thread, samples),
         onTrace: (thread, chunk) => parts.files!.trace!.append(thread, chunk),
       },
-      host,
+      host: options.profiler?.watching(plan, host) ?? host,
     });
   }
 
@@ -141,6 +143,7 @@ export class MeasuredRun {
       if (parts === undefined) return undefined;
       const measured = await this.#measure(parts);
       await this.#options.storeProbe.measureFinal();
+      await this.#options.profiler?.stop();
       const verification = await this.#verify(parts, measured);
       return await this.#write(parts, measured, verification);
     } finally {
@@ -295,6 +298,8 @@ export class MeasuredRun {
     const results = withThresholds(found, plan.thresholds);
     const topicsLeft = await this.#removeTopics();
     if (topicsLeft.length > 0) results.topicsLeft = topicsLeft;
+    const profile = await this.#options.profiler?.save(files.folder, results.total.ok);
+    if (profile !== undefined) results.profile = profile;
     await sinks.end(results);
     if (!sinks.isEmpty) results.sinks = sinks.outcomes();
     if (plan.serverMetrics.length > 0) results.serverMetrics = servers.outcomes();

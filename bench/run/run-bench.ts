@@ -51,7 +51,7 @@ interface RunBenchOptions extends RunOptions {
  * stopping the servers.
  */
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
-  const { plan, found, signal, note, slices, onWrites = note } = options;
+  const { plan, found, signal, note, slices, profiler, onWrites = note } = options;
   checkOwnNetwork(plan);
   const hash = await checkRun(options);
   // Start the first load thread now, so that it loads its code while the store is being prepared.
@@ -61,12 +61,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
   let store: StartedStore | undefined;
   let agents: RemoteAgents | undefined;
   try {
-    const mayGetFaults = options.watch !== undefined;
-    store = await startStore({ plan, signal, note, mayGetFaults }).catch((error: unknown) => {
-      // Ctrl-C cancels the start.
-      if (!signal.aborted) throw error;
-      return undefined;
-    });
+    store = await storeOf(options);
     if (signal.aborted) return undefined;
     if (plan.agents !== undefined) {
       const { reserveAgents } = await import('../load/agents/index.js');
@@ -94,6 +89,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const outcome = await withStoreData(data, note, async () => {
       if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
       if (signal.aborted) return undefined;
+      await profiler?.start(served, store);
       return measure({
         ...options,
         plan: served,
@@ -112,11 +108,28 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     if (options.charts) await Promise.all([store?.stop(), draw(outcome, signal, note)]);
     return outcome;
   } finally {
+    await profiler?.close();
     await agents?.dismiss();
     await store?.stop();
     await kept?.close();
     await endSpare?.();
   }
+}
+
+async function storeOf({
+  plan,
+  signal,
+  note,
+  watch,
+  profiler,
+}: RunOptions): Promise<StartedStore | undefined> {
+  const mayGetFaults = watch !== undefined;
+  const nodeOption = await profiler?.open(plan);
+  return startStore({ plan, signal, note, mayGetFaults, nodeOption }).catch((error: unknown) => {
+    // Ctrl-C cancels the start.
+    if (!signal.aborted) throw error;
+    return undefined;
+  });
 }
 
 function probeOf({ plan, found, slices }: RunBenchOptions, store: StartedStore | undefined): StoreProbe {

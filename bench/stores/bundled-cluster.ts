@@ -16,10 +16,11 @@ interface ClusterRequest {
   faults: readonly PlannedFault[];
   /** Whether faults may be injected during the run. */
   mayGetFaults: boolean;
+  nodeOption?: string | undefined;
 }
 
 export async function startBundledCluster(
-  { cluster: plan, faults, mayGetFaults }: ClusterRequest,
+  { cluster: plan, faults, mayGetFaults, nodeOption }: ClusterRequest,
   onLost: (name: string) => void,
 ): Promise<StartedStore> {
   const { nodes, ringSize, n, r, w, consistency, dataDir, durability } = plan;
@@ -38,6 +39,7 @@ export async function startBundledCluster(
       consistency,
       basePort,
       data,
+      execArgv: nodeOption === undefined ? [] : [nodeOption],
       ownHosts: needOwnNetwork(faults),
       onExit: (index) => {
         down.add(index);

@@ -29,6 +29,8 @@ export interface GroupRequest extends Pick<StoreNodeOptions, 'program' | 'args' 
   network?: NodeNetwork | undefined;
   /** A command that the servers run under, such as `taskset -c 0-3`. */
   prefix?: readonly string[] | undefined;
+  /** Added to NODE_OPTIONS. */
+  nodeOption?: string | undefined;
   /** Aborting this signal cancels the start. */
   signal?: AbortSignal | undefined;
   /** Returns unused ports for each node. The default picks them at random. */
@@ -143,6 +145,7 @@ export class NodeGroup {
             failureTimeoutMs,
             // In a network namespace, the prefix changes the user instead.
             definition: network === undefined ? own : { ...own, refusesRoot: false },
+            nodeOption: this.#request.nodeOption,
             listensOn: address[listens],
             prefix: [...(network?.prefixOf(index, own.refusesRoot === true) ?? []), ...prefix],
             onLost: (report) => onLost?.(index, report),

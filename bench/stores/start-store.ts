@@ -17,6 +17,8 @@ interface StartOptions {
   note(line: string): void;
   /** Whether faults that are not in the plan may be injected during the run. */
   mayGetFaults: boolean;
+  /** An option for every Node.js process of the store. */
+  nodeOption?: string | undefined;
 }
 
 /** The allowance for connections that rkv opens in addition to the workers' connections. */
@@ -24,14 +26,14 @@ const spareConnections = 20;
 
 /** Resolves with undefined if the plan uses a store that is already running. */
 export async function startStore(options: StartOptions): Promise<StartedStore | undefined> {
-  const { plan, note, mayGetFaults } = options;
+  const { plan, note, mayGetFaults, nodeOption } = options;
   const { store, cluster, faults } = plan;
   if (store?.launch !== undefined) return launchStore(store.label, store.launch, options);
   if (cluster === undefined) return undefined;
   note(`Starting ${cluster.nodes === 1 ? '1 server' : `${cluster.nodes} servers`} ...`);
   // Import on demand, so that other runs do not load the server's code.
   const { startBundledCluster } = await import('./bundled-cluster.js');
-  return startBundledCluster({ cluster, faults, mayGetFaults }, (name) =>
+  return startBundledCluster({ cluster, faults, mayGetFaults, nodeOption }, (name) =>
     note(`Server ${name} has stopped unexpectedly.`),
   );
 }
@@ -39,7 +41,7 @@ export async function startStore(options: StartOptions): Promise<StartedStore | 
 async function launchStore(
   label: string,
   launch: PlannedLaunch,
-  { plan, signal, note }: StartOptions,
+  { plan, signal, note, nodeOption }: StartOptions,
 ): Promise<StartedStore> {
   const { program, args, cluster } = launch;
   note(cluster === undefined ? `Starting ${label} ...` : `Starting ${label} with ${cluster.nodes} nodes ...`);
@@ -71,6 +73,7 @@ async function launchStore(
       failureTimeoutMs: cluster?.failureTimeoutMs ?? undefined,
       // The count is doubled, because the preload's connections may still be closing when the load connects.
       connections: 2 * concurrentWorkers + spareConnections,
+      nodeOption,
       prefix: pinning && ['taskset', '-c', pinning.store],
       onLost: (node, report) => {
         lost.push(cluster === undefined ? label : nodeText(node));

@@ -28,6 +28,8 @@ export interface NodeRequest extends Omit<StoreNodeOptions, 'folder'> {
   listensOn?: number;
   /** A command that the server runs under, such as `taskset -c 0-3`. */
   prefix?: readonly string[] | undefined;
+  /** Added to NODE_OPTIONS. */
+  nodeOption?: string | undefined;
   /** Aborting this signal cancels the start. */
   signal?: AbortSignal | undefined;
   /** Called if the server exits by itself after it was ready. */
@@ -165,8 +167,9 @@ export class StoreNode {
   }
 
   #spawn(command: readonly string[]): GuardedProcess {
-    const { prefix = [], isolation } = this.#request;
+    const { prefix = [], isolation, nodeOption } = this.#request;
     const env = storeEnvironment(process.env, this.options, isolation?.hiddenVariables);
+    if (nodeOption !== undefined) env.NODE_OPTIONS = `${env.NODE_OPTIONS ?? ''} ${nodeOption}`;
     return this.#folder.spawn([...prefix, ...command], env, this.#request.definition.cwd);
   }
 

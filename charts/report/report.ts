@@ -25,6 +25,8 @@ export interface ReportContent {
     proofs?: readonly Figure[];
     operations: readonly { name: string; figures: readonly Figure[] }[];
   };
+  /** The section of the CPU profile, if the run has one. */
+  profile?: readonly Html[];
   assets: ReportAssets;
 }
 
@@ -34,7 +36,14 @@ export interface ReportAssets {
   script: string;
 }
 
-export function reportHtml({ run, histograms, curves, figures, assets }: ReportContent): string {
+export function reportHtml({
+  run,
+  histograms,
+  curves,
+  figures,
+  profile = [],
+  assets,
+}: ReportContent): string {
   const { results } = run;
   const id = results?.run.id ?? 'run';
   const title = results === null ? 'Run' : (results.run.name ?? `Run ${id}`);
@@ -58,6 +67,7 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
     ...measured.map((one) => sectionHtml(one)),
     figures.proofs?.length ? section('First violations', html`${figures.proofs.map(figure)}`) : nothing,
     violationsSection(run),
+    ...profile,
     ...figures.operations.map((one) =>
       section(one.name, html`<div class="pair">${one.figures.map(figure)}</div>`),
     ),

@@ -8,6 +8,7 @@ import { describeFailover } from './describe-failover.js';
 import { clusterSection, faultsSection, phasesSection } from './fault-sections.js';
 import { errorsSection, loadSection, operationsSection } from './operation-sections.js';
 import { outputSection } from './output-section.js';
+import { profileSection } from './profile-section.js';
 import { details, type Fact, type Note, type Section, tableOf } from './report-model.js';
 import { configurationSection, machineSection, storeSection } from './setup-sections.js';
 import { verificationSection } from './verification-section.js';
@@ -25,6 +26,7 @@ export interface RunReport {
   readonly findings: readonly Section[];
   /** What was measured, and on which machine. */
   readonly setup: readonly Section[];
+  readonly profile: Section;
   readonly configuration: Section;
   readonly output: Section;
 }
@@ -60,6 +62,7 @@ export function describeReport(results: Results, { folder, costs = [] }: ReportC
       phasesSection(results),
       machineSection(results),
     ],
+    profile: profileSection(results.profile),
     configuration: configurationSection(results),
     output: outputSection(results, folder),
   };

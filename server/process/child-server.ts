@@ -86,14 +86,19 @@ export class ChildServer {
   #waiting: ServerMessage[] = [];
 
   /** `onLog` gets each line that the process writes to standard error. */
-  constructor(options: ProcessOptions, secret: string, onLog: (line: string) => void = () => {}) {
+  constructor(
+    options: ProcessOptions,
+    secret: string,
+    onLog: (line: string) => void = () => {},
+    execArgv: readonly string[] = [],
+  ) {
     this.name = options.name;
     this.host = options.host;
     this.#onLog = onLog;
     const entry = fileURLToPath(new URL('./server-process.js', import.meta.url));
     this.#process = fork(entry, [JSON.stringify(options)], {
       // The server must not inherit the launcher's loaders, debuggers or profilers.
-      execArgv: [...serverV8Flags],
+      execArgv: [...serverV8Flags, ...execArgv],
       // The secret is passed in the environment, because every user on the machine can read a process's
       // arguments.
       env: { ...environmentOf(options), RKV_CLUSTER_SECRET: secret },

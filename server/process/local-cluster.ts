@@ -63,6 +63,8 @@ export interface LocalClusterOptions {
    * Called when a server exits for any reason other than `stop`, `restart` or `leave`. `index` is zero-based.
    */
   readonly onExit?: (index: number, exit: ChildExit) => void;
+  /** Further Node.js options for the server processes. */
+  readonly execArgv?: readonly string[];
   /** Called for each line that a server logs. */
   readonly onLog?: (index: number, line: string) => void;
 }
@@ -290,6 +292,7 @@ class RunningLocalCluster implements LocalCluster {
       },
       this.#secret,
       (line) => onLog?.(index, line),
+      this.#options.execArgv,
     );
   }
 

@@ -8,6 +8,7 @@ import { redactText } from '../../../platform/redact.js';
 import { RkvError } from '../../../platform/rkv-error.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import { runFlags } from '../../config/flags.js';
+import { profileFlags, profileWish } from '../../config/profile-flags.js';
 import { writeJunit } from '../../report/files/index.js';
 import { drawComparison } from '../../run/draw-charts.js';
 import { defaultMaxTime } from '../paired/compare-in-slices.js';
@@ -70,6 +71,7 @@ const ownFlags = {
     default: defaultConfidence,
     describe: 'Confidence level for all metrics together, from 0.5 to below 1',
   },
+  ...profileFlags,
   markdown: { type: 'boolean', default: false, describe: 'Print Markdown for a pull request' },
   chart: { ...text, describe: 'Draw the comparison into this PNG file' },
 } as const;
@@ -142,9 +144,23 @@ async function measure(given: CompareArguments): Promise<number> {
   return runSeries({ kind: 'compare', given, needs, base, name: given.name }, async (series) => {
     const comparison = withAnswer(await measureComparison(series, plan));
     const isComplete = comparison.conclusion.exitCode !== ExitCode.interrupted;
+    const wish = isComplete ? profileWish(given) : undefined;
     // Print first, so that a full disk cannot lose results that took long to measure.
-    report(comparison, given);
+    if (wish === undefined || !given.json) report(comparison, given);
     await series.save('comparison.json', comparison);
+    if (wish !== undefined) {
+      const { profileSides, profilesText } = await import('../profile/index.js');
+      const { confidence, slices } = comparison;
+      const profiles = await profileSides(series, {
+        sides: plan.sides,
+        wish,
+        confidence,
+        wasSliced: !!slices,
+      });
+      if (given.json) report({ ...comparison, profiles }, given);
+      else console.log(`\n${profilesText(profiles, given)}`);
+      await series.save('comparison.json', { ...comparison, profiles });
+    }
     if (given.chart !== undefined && isComplete) await drawComparison(comparison, given.chart);
     return { conclusion: comparison.conclusion, isComplete };
   });

@@ -3,11 +3,12 @@ import { statSync } from 'node:fs';
 import { parseDurationMs } from '../../../platform/numbers.js';
 import { resolveCurrent } from '../../../results/current-run.js';
 import { type FlagName, flagNames, flagOf, flagText, type RunArguments } from '../../config/flags.js';
+import { type ProfileArguments, profileWish } from '../../config/profile-flags.js';
 import type { WithSides } from '../../config/sides.js';
 import type { Metric } from '../../statistics/index.js';
 import { ArgumentReader } from '../read-arguments.js';
 
-export interface CompareArguments extends WithSides<RunArguments> {
+export interface CompareArguments extends WithSides<RunArguments>, ProfileArguments {
   sides?: string[] | undefined;
   metric?: string[] | undefined;
   method?: string | undefined;
@@ -111,6 +112,11 @@ function checkSides(reader: ArgumentReader, given: CompareLine, paths: readonly 
       'expected at least two runs or configurations, for example --store old=./old/redis-server --store new=redis, or results/a results/b',
     );
   const areFolders = paths.some(isFolder);
+  if (areFolders && profileWish(given) !== undefined)
+    reader.reject(
+      '--profile',
+      'cannot profile runs that were already measured; compare stores or configuration files',
+    );
   for (const name of givenFlags(given)) {
     if (refusedFlags.includes(name))
       reader.reject(flagText(name), 'applies to a single run; use rkv bench run');

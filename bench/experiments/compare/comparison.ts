@@ -1,5 +1,6 @@
 // The result of a comparison as data. It is written to comparison.json, and every report is rendered from it.
 import type { CheckOutcome, Conclusion } from '../../../results/checks.js';
+import type { Profile } from '../../../results/profile.js';
 import type { Results } from '../../../results/schema.js';
 import type { Interval } from '../../statistics/index.js';
 
@@ -120,6 +121,8 @@ export interface Comparison {
   /** Warnings for the reader. They do not change the conclusion. */
   readonly cautions: readonly string[];
   readonly conclusion: Conclusion;
+  /** Made after the conclusion, if `--profile` was given. */
+  readonly profiles?: readonly Profile[];
 }
 
 export interface ComparisonRules {

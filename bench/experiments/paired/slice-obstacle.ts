@@ -57,9 +57,9 @@ const doubtful: readonly Rule[] = [
   ['the bundled cluster needs a long warm-up after each start', ({ plan }) => plan.cluster !== undefined],
 ];
 
-/** A custom driver can have state of its own, and so has a store inside the process. */
-export function needsOwnThreads({ plan, found }: SeriesRun): boolean {
-  return 'path' in found.reference || mayBeInProcess(plan, found.driver);
+/** A custom driver can have state of its own, and so has a store inside the process. A profile covers a whole thread. */
+export function needsOwnThreads({ plan, found, profiler }: SeriesRun): boolean {
+  return 'path' in found.reference || mayBeInProcess(plan, found.driver) || profiler?.subject === 'driver';
 }
 
 /** Says why slices would change the sides' own numbers, although they would change all of them alike. */

@@ -7,6 +7,7 @@ import { renderReport } from '../../report/terminal/console-report.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
 import { type RunInSlices, runBench } from '../../run/run-bench.js';
+import type { RunProfiler } from '../../run/run-profiler.js';
 import { OverwritePause } from '../../run/store-data/overwrite-pause.js';
 import { withoutBusyFlaw } from './busy-client.js';
 import { measuredFiles } from './measured-files.js';
@@ -17,6 +18,7 @@ export interface SeriesRun extends Pick<PreparedRun, 'plan' | 'found'> {
   readonly label?: string;
   /** Set if the sides differ only in their drivers. */
   readonly isClient?: boolean;
+  readonly profiler?: RunProfiler;
 }
 
 interface SeriesParts {
@@ -94,6 +96,7 @@ export class Series {
       found,
       signal: choices.signal ?? signal,
       slices: choices.slices,
+      profiler: run.profiler,
       watch,
       live: undefined,
       pause: this.pause,

@@ -34,9 +34,7 @@ export function renderReport(
 ): string {
   const report = describeReport(results, { folder, costs: storeCosts(results) });
   const linesOf = (section: Section, title = section.title): string[] =>
-    partsOf(section, verbose ? 'full' : 'brief').flatMap((part) =>
-      partLines(part, title, { verbose, columns }),
-    );
+    sectionLines({ ...section, title }, { verbose, columns });
   const errors = linesOf(report.errors, 'Total Errors');
   const { load, failover, findings, setup, configuration, output } = report;
   const rest = [load, failover, ...findings, ...setup, configuration, output]
@@ -49,8 +47,18 @@ export function renderReport(
     ...(errors.length === 0 ? ['No Errors'] : errors),
     '',
     ...linesOf(report.operations),
+    ...(results.profile === undefined ? [] : ['', ...linesOf(report.profile)]),
     ...rest.flatMap((lines, index) => (verbose || index === 0 ? ['', ...lines] : lines)),
   ].join('\n');
+}
+
+export function sectionLines(
+  section: Section,
+  { verbose = false, columns = process.stdout.columns || undefined }: Layout = {},
+): string[] {
+  return partsOf(section, verbose ? 'full' : 'brief').flatMap((part) =>
+    partLines(part, section.title, { verbose, columns }),
+  );
 }
 
 /** Scripts that follow basho_bench's tutorial look for `Benchmark finished`. */

@@ -1,0 +1,25 @@
+// The flags that ask `bench run` and `bench compare` for a CPU profile.
+
+export const profileFlags = {
+  profile: {
+    type: 'boolean',
+    describe: "Show which of the store's functions take the CPU time, and draw a flame graph",
+  },
+  'profile-driver': {
+    type: 'boolean',
+    describe: 'Profile the driver and the load threads instead of the store',
+  },
+} as const;
+
+export interface ProfileArguments {
+  profile?: boolean | undefined;
+  profileDriver?: boolean | undefined;
+}
+
+/** `measured` is whatever the command measures, which is usually the store. */
+export type ProfileWish = 'measured' | 'driver';
+
+export function profileWish({ profile, profileDriver }: ProfileArguments): ProfileWish | undefined {
+  if (profileDriver) return 'driver';
+  return profile ? 'measured' : undefined;
+}

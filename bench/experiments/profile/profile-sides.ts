@@ -1,0 +1,108 @@
+// Profiles the sides of a comparison in fresh pairs. The comparison is decided by then, and nothing here can change it.
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
+import type { Profile } from '../../../results/profile.js';
+import type { ProfileWish } from '../../config/profile-flags.js';
+import { SharedThreads } from '../../load/paired/shared-threads.js';
+import { measurePair } from '../paired/measure-pair.js';
+import { sliceObstacle } from '../paired/slice-obstacle.js';
+import type { Series, SeriesRun } from '../series/series.js';
+import { Profiler, subjectOf } from './profiler.js';
+import type { Recording } from './recorder.js';
+import { noProfile, saveProfile } from './save-profile.js';
+
+interface ProfileRequest {
+  /** The first is the baseline. */
+  readonly sides: readonly (SeriesRun & { readonly label: string })[];
+  readonly wish: ProfileWish;
+  readonly confidence: number;
+  /** The load's name in a suite. */
+  readonly load?: string;
+  /** Set if the comparison has used slices, which overrules any doubt about them. */
+  readonly wasSliced?: boolean;
+}
+
+/** The number is fixed, because the intervals allow only one look. A profile that is cut short needs `min`. */
+const pairCounts = { wanted: 8, min: 3 };
+const suiteDurationMsMin = 1000;
+
+/** Resolves with one profile for each candidate, or for the only side. It never rejects. */
+export async function profileSides(series: Series, request: ProfileRequest): Promise<Profile[]> {
+  const { sides, wish, load, confidence } = request;
+  const about = { name: fileName(load), subject: subjectOf(sides, wish), load, confidence };
+  try {
+    const pairs = await recordPairs(series, request, about.subject);
+    if (pairs.length < (sides.length === 1 ? 1 : pairCounts.min))
+      return [noProfile(about, series.isOutOfTime ? '--max-time ran out; raise it' : 'interrupted')];
+    const [baseline, ...candidates] = sides.map(({ label }, at) => ({
+      label,
+      recordings: pairs.map((pair) => pair[at]!),
+    }));
+    if (candidates.length < 2) return [await saveProfile(series.folder, about, [baseline!, ...candidates])];
+    return await Promise.all(
+      candidates.map((candidate, at) =>
+        saveProfile(series.folder, { ...about, name: `${about.name}.${at + 1}` }, [baseline!, candidate]),
+      ),
+    );
+  } catch (error) {
+    return [noProfile(about, reasonOf(error))];
+  }
+}
+
+/** Profiles the loads of a suite briefly, and stops at the first that cannot be profiled. */
+export async function profileLoads(
+  series: Series,
+  loads: readonly { readonly name: string; readonly sides: ProfileRequest['sides'] }[],
+  settings: Pick<ProfileRequest, 'wish' | 'confidence'>,
+): Promise<Profile[]> {
+  const profiles: Profile[] = [];
+  for (const load of loads) {
+    const durationMs = Math.max(suiteDurationMsMin, load.sides[0]!.plan.durationMs);
+    const sides = load.sides.map((side) => ({ ...side, plan: { ...side.plan, durationMs } }));
+    profiles.push(...(await profileSides(series, { ...settings, sides, load: load.name, wasSliced: true })));
+    if (profiles.at(-1)!.sides.length === 0) break;
+  }
+  return profiles;
+}
+
+function fileName(load: string | undefined): string {
+  if (load === undefined) return 'profile';
+  return `profile-${load.replace(/[^a-z\d-]/giu, (other) => `_${other.codePointAt(0)!.toString(16)}`)}`;
+}
+
+async function recordPairs(
+  series: Series,
+  { sides, load, wasSliced }: ProfileRequest,
+  subject: Profile['subject'],
+): Promise<Recording[][]> {
+  const wanted = sides.length === 1 ? 1 : pairCounts.wanted;
+  const testDir = join(series.folder, '.profiled-runs');
+  const shared = new SharedThreads();
+  const pairs: Recording[][] = [];
+  let isSliced = sides.length > 1 && (wasSliced || sliceObstacle(sides) === undefined);
+  if (!series.signal.aborted)
+    series.note(`Profiling ${load ?? `the ${subject}`}${wanted === 1 ? '' : ` in ${wanted} pairs`} ...`);
+  try {
+    while (pairs.length < wanted && !series.signal.aborted) {
+      const index = pairs.length;
+      const runs = sides.map((side) => {
+        const plan = { ...side.plan, testDir };
+        return { ...side, plan, profiler: new Profiler(subject) };
+      });
+      if (isSliced) {
+        const { kind } = await measurePair({ series, sides: runs, shared, index, hasLongSlice: false });
+        isSliced = kind === 'measured';
+        if (!isSliced) continue;
+      } else for (const run of index % 2 === 0 ? runs : runs.toReversed()) await series.run(run);
+      if (series.signal.aborted) break;
+      const failure = runs.find(({ profiler }) => profiler.failure)?.profiler.failure;
+      if (failure !== undefined) throw new RkvError(failure);
+      pairs.push(runs.map(({ profiler }) => profiler.recording));
+    }
+  } finally {
+    await shared.close();
+    await rm(testDir, { recursive: true, force: true });
+  }
+  return pairs;
+}

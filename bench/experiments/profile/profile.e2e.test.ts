@@ -1,0 +1,175 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { Profile } from '../../../results/profile.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { startRkv, until } from '../../testing/run-rkv.js';
+import { missingProgram } from '../../testing/stores.js';
+
+/** The server spends its second argument in `planted` for each request, by its own CPU clock. It forks for each client. */
+const nativeServer = `
+#include <arpa/inet.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+static long cpuNs(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+  return now.tv_sec * 1000000000L + now.tv_nsec;
+}
+#define SPIN(name, turns) __attribute__((noinline)) void name(long ns) { \\
+  for (long end = cpuNs() + ns; cpuNs() < end;) for (volatile int i = 0; i < turns; i++); }
+SPIN(usual, 10000)
+SPIN(planted, 10001)
+int main(int count, char **args) {
+  struct sockaddr_in address = { AF_INET, htons(atoi(args[1])), { htonl(INADDR_LOOPBACK) } };
+  int listener = socket(AF_INET, SOCK_STREAM, 0), client;
+  if (bind(listener, (struct sockaddr *) &address, sizeof address) || listen(listener, 8)) return 1;
+  while ((client = accept(listener, 0, 0)) >= 0 && fork()) close(client);
+  for (char byte; read(client, &byte, 1) == 1;) {
+    usual(200000);
+    planted(atol(args[2]));
+    if (write(client, &byte, 1) < 0) return 1;
+  }
+}`;
+const plantedNs = 400_000;
+const planted =
+  'function planted(turns) { for (let i = 0; i < turns; i++) globalThis.sum = (globalThis.sum * 31 + i) & 0xffff; }';
+const inProcess = (turns: number): string => `${planted}
+  export default { name: 'own', operations: ['get', 'put'], open: () => ({ run() { planted(${turns}); return { kind: 'ok' }; } }) };`;
+const files = {
+  'server.c': nativeServer,
+  'server.cjs': `${planted}
+    require('net').createServer((socket) => socket.on('error', () => {}).on('data', (byte) => { planted(1e6); socket.write(byte); }))
+      .listen(Number(process.argv[2]), '127.0.0.1');`,
+  'driver.mjs': `import { once } from 'node:events';
+    import { connect } from 'node:net';
+    export default { name: 'echo', operations: ['get', 'put'], open(_, { endpoints: [{ host, port }] }) {
+      const socket = connect(port, host);
+      return { async run() { socket.write('x'); await once(socket, 'data'); return { kind: 'ok' }; }, close() { socket.destroy(); } };
+    } };`,
+  'slow.mjs': inProcess(1e6),
+};
+
+const folder = mkdtempSync(join(tmpdir(), 'rkv-test-'));
+const load = ['--workers', '1', '--duration', '320ms', '--no-busy-poll', '--json'];
+const echo = ['--driver', './driver.mjs'];
+
+beforeAll(() => {
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+});
+
+afterAll(() => {
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function profileOf(...flags: string[]): Promise<Profile> {
+  const run = [
+    'bench',
+    'run',
+    '--workers',
+    '1',
+    '--duration',
+    '1s',
+    '--no-busy-poll',
+    '--json',
+    '--no-charts',
+  ];
+  const { code, stdout, stderr } = await callRkv([...run, ...flags], folder);
+  expect(code, stderr).toBe(0);
+  return JSON.parse(stdout).profile;
+}
+
+describe.skipIf(missingProgram('perf', '--version') ?? missingProgram('cc', '--version'))('perf', () => {
+  const sides = ['--store', 'old=./server {port} 0', '--store', `new=./server {port} ${plantedNs}`];
+  // Two whole pairs are the quickest comparison. The profile still uses slices.
+  const compare = ['bench', 'compare', ...sides, ...echo, ...load, '--pairs', '2', '--profile'];
+
+  beforeAll(() => {
+    execFileSync('cc', ['-O2', '-fomit-frame-pointer', '-o', 'server', 'server.c'], { cwd: folder });
+    execFileSync('cc', ['-O2', '-s', '-o', 'stripped', 'server.c'], { cwd: folder });
+  });
+
+  test('a comparison names the planted function and its time', async () => {
+    const { code, stdout, stderr } = await callRkv([...compare, '--results', 'compared'], folder);
+    const { conclusion, profiles } = JSON.parse(stdout);
+    expect(code, stderr).toBe(conclusion.exitCode);
+    const [first] = (profiles[0] as Profile).functions;
+    expect(first?.name, JSON.stringify(profiles)).toBe('planted');
+    expect(first!.change!.ns / plantedNs).toBeGreaterThan(0.6);
+    expect(first!.change!.ns / plantedNs).toBeLessThan(1.5);
+    const saved = join(folder, 'compared', readdirSync(join(folder, 'compared'))[0]!);
+    expect(readdirSync(saved).filter((name) => name.includes('profile'))).toEqual([
+      'profile.baseline.folded',
+      'profile.candidate.folded',
+      'profile.png',
+    ]);
+    expect(readFileSync(join(saved, 'profile.candidate.folded'), 'utf8')).toMatch(/;main;planted \d+$/m);
+  });
+
+  test('Ctrl-C during the profile keeps the answer, and leaves no files behind', async () => {
+    const TMPDIR = join(folder, 'tmp');
+    mkdirSync(TMPDIR);
+    const run = startRkv([...compare, '--no-charts'], folder, { TMPDIR });
+    await until('the profile', () => run.output().stderr.includes('Profiling'), 60_000);
+    run.child.kill('SIGINT');
+    const { code, stdout } = await run.ended;
+    expect(code).not.toBe(130);
+    expect(JSON.parse(stdout)).toMatchObject({
+      conclusion: { exitCode: code },
+      profiles: [{ notes: ['interrupted'] }],
+    });
+    expect(readdirSync(TMPDIR).filter((name) => name.startsWith('rkv-'))).toEqual([]);
+  });
+
+  test('a stripped store gets advice', async () => {
+    const { notes } = await profileOf('--store', './stripped {port} 0', ...echo, '--profile');
+    expect(notes.join()).toContain('not stripped');
+  });
+
+  test.each([
+    ['is missing', undefined, 'Install linux-perf'],
+    ['has no permission', 'Consider adjusting /proc/sys/kernel/perf_event_paranoid', 'at 2 or lower'],
+  ])('the run stands if perf %s', async (_, error, advice) => {
+    const PATH = mkdtempSync(join(folder, 'path-'));
+    if (error) writeFileSync(join(PATH, 'perf'), `#!/bin/sh\necho ${error} >&2; exit 255`, { mode: 0o755 });
+    const run = [
+      'bench',
+      'run',
+      '--store',
+      './server {port} 0',
+      ...echo,
+      ...load,
+      '--profile',
+      '--no-charts',
+    ];
+    const { code, stdout, stderr } = await startRkv(run, folder, { PATH }).ended;
+    expect(code, stderr).toBe(0);
+    expect(JSON.parse(stdout).profile).toMatchObject({ sides: [], notes: [expect.stringContaining(advice)] });
+  });
+});
+
+describe("V8's profiler", () => {
+  const server = ['--store', 'node server.cjs {port}', ...echo];
+  const namesOf = ({ functions }: Profile): string[] =>
+    functions.map(({ name }) => name).filter((name) => !name.startsWith('('));
+
+  test('finds the planted function in a Node.js server', async () => {
+    expect(namesOf(await profileOf(...server, '--profile'))[0]).toBe('planted (server.cjs)');
+  });
+
+  test('finds it in an in-process store', async () => {
+    expect(namesOf(await profileOf('--driver', './slow.mjs', '--profile'))[0]).toBe('planted (slow.mjs)');
+  });
+
+  test('sees only the bundled server, or only its driver', async () => {
+    const cluster = ['--nodes', '1', '--warm-up', '0s'];
+    const folded = (): string => readFileSync(join(folder, 'results', 'current', 'profile.folded'), 'utf8');
+    expect(await profileOf(...cluster, '--profile')).toMatchObject({ subject: 'store', notes: [] });
+    expect(folded()).toContain('[node]');
+    expect(await profileOf(...cluster, '--profile-driver')).toMatchObject({ subject: 'driver', notes: [] });
+    expect(folded()).not.toContain('(other threads)');
+  });
+});

@@ -1,0 +1,19 @@
+import type { Profile } from '../../results/profile.js';
+import type { BenchPlan } from '../config/bench-plan.js';
+import type { LoadHost } from '../load/load-threads.js';
+import type { StartedStore } from '../stores/started-store.js';
+
+/** Profiles one run, which calls these methods in order. None rejects, so that a profile cannot cost the run. */
+export interface RunProfiler {
+  readonly subject: Profile['subject'];
+  /** Resolves with an option for the Node.js processes of the store that is about to start. */
+  open(plan: BenchPlan): Promise<string | undefined>;
+  start(plan: BenchPlan, store: StartedStore | undefined): Promise<void>;
+  /** Returns the host for the measured load. */
+  watching(plan: BenchPlan, host: LoadHost): LoadHost;
+  /** The store must still be running. */
+  stop(): Promise<void>;
+  /** Writes the folded stacks into the run's folder. */
+  save(folder: string, operations: number): Promise<Profile>;
+  close(): Promise<void>;
+}

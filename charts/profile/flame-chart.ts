@@ -1,0 +1,152 @@
+// Draws call stacks as a flame graph, with callers above the functions that they call. A comparison gets one graph for
+// each side on the same scale, so that code which has disappeared is visible too.
+import type { TopLevelSpec } from 'vega-lite';
+import type { Profile } from '../../results/profile.js';
+import { attribute, libraryOf, type Stacks, totalNs } from '../../results/stacks.js';
+import { formatNs, profileTitle, profileTotals } from '../../results/text/profile-section.js';
+import { boxLayer, type PlacedBox, type PlacedText, textLayer } from '../chart-layer.js';
+import { fitText, printable, textWidth } from '../font.js';
+import { header } from '../framed-chart.js';
+import { inkColors, theme } from '../theme.js';
+
+const size = {
+  widthPx: 1200,
+  marginPx: 18,
+  rowPx: 17,
+  textPx: 11,
+  boxPxMin: 2,
+  labelPxMin: 30,
+  depthMax: 60,
+};
+const graphPx = size.widthPx - 2 * size.marginPx;
+const kindColors = { 'own code': '#f6c177', library: '#b7d9c0', kernel: '#d5d9e0' };
+const changeColors = {
+  costlier: '#f2765c',
+  'calls costlier code': '#fbd5ca',
+  cheaper: '#62aee0',
+  'calls cheaper code': '#cfe5f5',
+  'little or no change seen': '#e5e7eb',
+};
+/** A caller is tinted if significant changes below it amount to this share of its time. */
+const tintedShareMin = 0.1;
+
+interface Call {
+  readonly frame: string;
+  readonly callees: Map<string, Call>;
+  ns: number;
+  /** This call's part of the significant changes, in the function itself and including its callees. */
+  ownChangeNs: number;
+  changeNs: number;
+}
+
+/** `stacks` has one entry for each of the profile's sides. */
+export function flameChart(profile: Profile, stacks: readonly Stacks[]): TopLevelSpec {
+  const isCompared = stacks.length > 1;
+  const title = profileTitle(profile);
+  const head = header(title, { line: profileTotals(profile), warning: null }, size.widthPx);
+  const { boxes, texts } = legend(isCompared ? changeColors : kindColors, head.heightPx + 10);
+  const pxPerNs = graphPx / Math.max(...stacks.map(totalNs));
+  let bottomPx = head.heightPx + 18;
+
+  function place(call: Call, xPx: number, yPx: number): void {
+    const widthPx = call.ns * pxPerNs;
+    if (!(widthPx >= size.boxPxMin)) return;
+    const color = isCompared ? changeColor(call) : kindColor(call);
+    boxes.push({ xPx, yPx, widthPx: widthPx - 0.7, heightPx: size.rowPx - 1, color });
+    if (widthPx >= size.labelPxMin)
+      texts.push(label(callText(call, widthPx - 6), xPx + 3, yPx + size.rowPx / 2));
+    bottomPx = Math.max(bottomPx, yPx + size.rowPx);
+    let leftPx = xPx;
+    for (const frame of [...call.callees.keys()].sort()) {
+      const callee = call.callees.get(frame)!;
+      place(callee, leftPx, yPx + size.rowPx);
+      leftPx += callee.ns * pxPerNs;
+    }
+  }
+
+  for (const [at, side] of [...profile.sides.entries()].reverse()) {
+    const text = fitText(side.label, graphPx, { sizePx: 13, face: 'bold' });
+    if (isCompared) texts.push({ ...label(text, size.marginPx, bottomPx + 20), sizePx: 13, bold: true });
+    place(callTree(stacks[at]!, profile), size.marginPx, bottomPx + (isCompared ? 32 : 12));
+  }
+  return {
+    $schema: 'https://vega.github.io/schema/vega-lite/v6.json',
+    description: printable(title),
+    config: theme,
+    autosize: { type: 'none' },
+    padding: 0,
+    width: size.widthPx,
+    height: bottomPx + size.marginPx,
+    layer: [boxLayer(...boxes), textLayer(...texts), ...head.layers(0, 0)],
+  };
+}
+
+/** The kernel's own functions are left to the folded stacks, because they would double the height. */
+function callTree(stacks: Stacks, { functions }: Profile): Call {
+  const newCall = (frame: string): Call => ({
+    frame,
+    callees: new Map(),
+    ns: 0,
+    ownChangeNs: 0,
+    changeNs: 0,
+  });
+  const shares = new Map(
+    functions.map(({ name, ns, change }) => [name, change ? change.ns / Math.max(ns, ns - change.ns) : 0]),
+  );
+  const root = newCall('all');
+  for (const [stack, ns] of stacks) {
+    const changeNs = ns * (shares.get(attribute(stack).name) ?? 0);
+    const frames = stack.split(';');
+    const kernelAt = frames.findIndex((frame) => libraryOf(frame) === 'kernel');
+    if (kernelAt >= 0) frames.splice(kernelAt, frames.length, '(kernel)');
+    if (frames.length > size.depthMax)
+      frames.splice(size.depthMax - 2, frames.length - size.depthMax + 1, '…');
+    const path = [root];
+    for (const frame of frames) {
+      const { callees } = path.at(-1)!;
+      if (!callees.has(frame)) callees.set(frame, newCall(frame));
+      path.push(callees.get(frame)!);
+    }
+    for (const call of path) {
+      call.ns += ns;
+      call.changeNs += changeNs;
+    }
+    path.at(-1)!.ownChangeNs += changeNs;
+  }
+  return root;
+}
+
+function kindColor({ frame }: Call): string {
+  if (frame === '(kernel)') return kindColors.kernel;
+  return libraryOf(frame) === undefined ? kindColors['own code'] : kindColors.library;
+}
+
+function changeColor({ ns, ownChangeNs, changeNs, callees }: Call): string {
+  const isLarge = (partNs: number): boolean => Math.abs(partNs) >= tintedShareMin * ns;
+  // A small change in a function with costly callees must not paint its whole width.
+  if (isLarge(ownChangeNs) || (callees.size === 0 && ownChangeNs !== 0))
+    return ownChangeNs > 0 ? changeColors.costlier : changeColors.cheaper;
+  if (!isLarge(changeNs)) return changeColors['little or no change seen'];
+  return changeColors[changeNs > 0 ? 'calls costlier code' : 'calls cheaper code'];
+}
+
+function callText({ frame, ns }: Call, roomPx: number): string {
+  const whole = `${frame} · ${formatNs(ns)}`;
+  return fitText(textWidth(whole, size.textPx) <= roomPx ? whole : frame, roomPx, { sizePx: size.textPx });
+}
+
+function label(text: string, xPx: number, yPx: number): PlacedText {
+  return { text, xPx, yPx, sizePx: size.textPx, color: inkColors.title };
+}
+
+function legend(colors: Record<string, string>, yPx: number): { boxes: PlacedBox[]; texts: PlacedText[] } {
+  const boxes: PlacedBox[] = [];
+  const texts: PlacedText[] = [];
+  let xPx = size.marginPx;
+  for (const [text, color] of Object.entries(colors)) {
+    boxes.push({ xPx, yPx: yPx - 6, widthPx: 12, heightPx: 12, color });
+    texts.push(label(text, xPx + 17, yPx));
+    xPx += textWidth(text, size.textPx) + 36;
+  }
+  return { boxes, texts };
+}

@@ -1,0 +1,70 @@
+// Call stacks with their CPU time, and the folded format in which speedscope and flamegraph.pl read them.
+//
+// A frame is `name` or `name (file.js)` in the profiled program's own code, and `name [library]` elsewhere.
+
+/** Maps the frames of a stack, outermost first and joined by semicolons, to nanoseconds. */
+export type Stacks = Map<string, number>;
+
+const nameLengthMax = 200;
+
+/** Symbol names are untrusted, and must not be able to end a frame or a line, or control a terminal. */
+export function frameOf(name: string, { library, file }: { library?: string; file?: string } = {}): string {
+  const clean = (text: string): string =>
+    text
+      .slice(0, nameLengthMax)
+      .replace(/[;\p{C}\p{Z}]+/gu, ' ')
+      .trim() || '?';
+  if (library !== undefined) return `${clean(name)} [${clean(library)}]`;
+  return file === undefined ? clean(name) : `${clean(name)} (${clean(file)})`;
+}
+
+export function libraryOf(frame: string): string | undefined {
+  return / \[([^[\]]+)\]$/.exec(frame)?.[1];
+}
+
+/**
+ * Returns the function to which a stack's time belongs and, if that is a library's, the program's own function above
+ * it. A system call spreads its time over hundreds of functions, so it is named after the one that entered the kernel.
+ */
+export function attribute(stack: string): { name: string; caller: string | undefined } {
+  const frames = stack.split(';');
+  const at = frames.findLastIndex((frame) => libraryOf(frame) !== 'kernel');
+  if (at < 0) return { name: '(kernel)', caller: undefined };
+  const frame = frames[at]!;
+  const library = libraryOf(frame);
+  const bare = library === undefined ? frame : frame.slice(0, -` [${library}]`.length);
+  return {
+    name: at === frames.length - 1 ? frame : `${bare} [kernel]`,
+    caller: library && frames.findLast((other) => libraryOf(other) === undefined),
+  };
+}
+
+export function addTime(stacks: Stacks, stack: string, ns: number): void {
+  stacks.set(stack, (stacks.get(stack) ?? 0) + ns);
+}
+
+export function totalNs(stacks: Stacks): number {
+  return [...stacks.values()].reduce((sum, ns) => sum + ns, 0);
+}
+
+/** Adds up stacks, and multiplies their times by `factor`. */
+export function sumOf(parts: readonly Stacks[], factor = 1): Stacks {
+  const sum: Stacks = new Map();
+  for (const part of parts) for (const [stack, ns] of part) addTime(sum, stack, ns * factor);
+  return sum;
+}
+
+/** The format allows only whole numbers, so its unit is the picosecond. */
+export function foldedText(stacks: Stacks): string {
+  return [...stacks]
+    .map(([stack, ns]) => `${stack} ${Math.round(ns * 1000)}\n`)
+    .sort()
+    .join('');
+}
+
+export function parseFolded(text: string): Stacks {
+  const stacks: Stacks = new Map();
+  for (const [, stack, ps] of text.matchAll(/^(.+) (\d{1,20})$/gm))
+    addTime(stacks, stack!, Number(ps) / 1000);
+  return stacks;
+}
