@@ -32,8 +32,8 @@ export function collectGarbage(): void {
 }
 
 /**
- * Keeps the young generation at its initial size while `load` runs. Loading modules would grow it to 25 MB, and a run
- * that allocates little would never shrink it again.
+ * Keeps the young generation at its initial size while `load` runs. Loading modules would grow it, and a run that
+ * allocates little would never shrink it again. This saves 8 MB on Node.js 20, and 3 MB on Node.js 24.
  */
 export async function withSmallYoungGeneration<T>(load: () => Promise<T>): Promise<T> {
   setFlagsFromString('--semi-space-growth-factor=1');
@@ -53,14 +53,18 @@ const optimizationThreshold =
     ? { flag: '--interrupt-budget', standard: 66 * 1024 }
     : { flag: '--invocation-count-for-turbofan', standard: 3000 };
 
-/** Makes functions run `factor` times longer before V8 optimizes them. A factor of 1 restores the default. */
-export function scaleOptimizationThreshold(factor: number): void {
-  setFlagsFromString(`${optimizationThreshold.flag}=${optimizationThreshold.standard * factor}`);
-}
+let lateHolders = 0;
 
-/** Turns the optimizing compiler off or on. Code that is already optimized stays so. */
-export function allowOptimization(isAllowed: boolean): void {
-  setFlagsFromString(isAllowed ? '--turbofan' : '--no-turbofan');
+/**
+ * Makes functions run 20 times longer before V8 optimizes them, until every caller has called the returned function.
+ * On Node.js 20, this saves a sixth of the CPU time of drawing charts.
+ */
+export function compileLate(): () => void {
+  const { flag, standard } = optimizationThreshold;
+  if (lateHolders++ === 0) setFlagsFromString(`${flag}=${20 * standard}`);
+  return () => {
+    if (--lateHolders === 0) setFlagsFromString(`${flag}=${standard}`);
+  };
 }
 
 /**

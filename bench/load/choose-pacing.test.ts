@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { basePlan } from '../testing/run-loops.js';
-import { leavesNoCore, needsTimerThread } from './choose-pacing.js';
+import { needsTimerThread } from './choose-pacing.js';
 import type { LoadPlan } from './load-plan.js';
 
 const open = { ...basePlan, mode: { kind: 'rate' } } as LoadPlan;
@@ -26,11 +26,4 @@ test.each<[string, number, Partial<LoadPlan>, 'polls' | 'sleeps']>([
 test('a closed loop needs the timer only for think times', () => {
   const mode = { kind: 'max', thinkTime: { kind: 'constant', meanMs: 1 } } as const;
   expect([needsTimerThread(basePlan, 1), needsTimerThread({ ...basePlan, mode }, 64)]).toEqual([false, true]);
-});
-
-test('only a polling load beside a local store can leave the main thread no core', () => {
-  const local = { ...open, ...at('127.0.0.1', 1) };
-  expect([1, 2, 3].map((cores) => leavesNoCore(local, cores))).toEqual([false, true, false]);
-  expect(leavesNoCore({ ...open, ...at('db', 1) }, 2)).toBe(false);
-  expect(leavesNoCore({ ...basePlan, ...at('127.0.0.1', 1) }, 2)).toBe(false);
 });

@@ -27,12 +27,6 @@ export function needsTimerThread(plan: LoadPlan, cores = machineCores): boolean 
   return cores < loadThreads(plan) + Math.max(1, serverCores(plan));
 }
 
-/** Returns true if the load busy-polls, and the rest of the process has to share a core with the store. */
-export function leavesNoCore(plan: LoadPlan, cores = machineCores): boolean {
-  const isPolling = plan.mode.kind === 'rate' && !needsTimerThread(plan, cores);
-  return isPolling && cores <= loadThreads(plan) + serverCores(plan);
-}
-
 function loadThreads({ machine, threads }: LoadPlan): number {
   return machine?.loadThreads ?? threads;
 }

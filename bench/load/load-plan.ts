@@ -78,9 +78,8 @@ export interface LoadPlan {
   machine?: {
     loadThreads: number;
     startedServers: number;
-    /** These describe all client groups together. */
+    /** This covers all client groups. */
     localServers?: number;
-    hasFastLoad?: boolean;
   };
   /** Whether to send a sample for every successful operation. */
   raw: boolean;

@@ -1,8 +1,7 @@
-// Runs load threads on this machine, and gives them their timer and their say in V8's compiler.
+// Runs load threads on this machine, and gives them their timer.
 
 import { MessageChannel } from 'node:worker_threads';
-import { leavesNoCore, needsTimerThread } from './choose-pacing.js';
-import { CompilerVote, compileLate, isSlowLoad } from './late-compiling.js';
+import { needsTimerThread } from './choose-pacing.js';
 import type { LoadPlan, ToLoadThread } from './load-plan.js';
 import type { LoadHost } from './load-threads.js';
 import { type LoadThread, openWorker } from './load-worker.js';
@@ -21,18 +20,6 @@ export function hostOf(open: (plan: LoadPlan, line: TimerLine | undefined) => Lo
       const line = needsTimerThread(plan) ? timerThread.open() : undefined;
       const thread = open(plan, line);
       if (line !== undefined) thread.once('exit', () => timerThread.close(line));
-      // V8's setting applies to the whole process, and so to the other groups too.
-      if (plan.machine?.hasFastLoad === undefined ? isSlowLoad(plan) : !plan.machine.hasFastLoad)
-        thread.on('message', ({ kind }) => {
-          // Wait until the thread is ready, because preparing a load needs the optimizing compiler.
-          if (kind === 'ready') thread.once('exit', compileLate());
-        });
-      const vote = new CompilerVote({ mayStop: leavesNoCore(plan) });
-      thread.on('message', (message) => {
-        if (message.kind === 'window') vote.onWindow(message);
-        else if (message.kind === 'finished') vote.end();
-      });
-      thread.once('exit', () => vote.end());
       return thread;
     },
     watch: (options) => new ResourceProbe(options),

@@ -6,7 +6,6 @@ import { type ClientGroup, groupsOf, unsentOperations } from '../config/client-g
 import { topicPrefix } from '../config/delivery.js';
 import type { LoadMode } from '../workload/schedule/index.js';
 import { localServers } from './choose-pacing.js';
-import { isSlowLoad } from './late-compiling.js';
 import type { LoadPlan } from './load-plan.js';
 
 export function threadPlans(run: BenchPlan, driver: LoadPlan['driver']): LoadPlan[] {
@@ -19,7 +18,6 @@ export function threadPlans(run: BenchPlan, driver: LoadPlan['driver']): LoadPla
     loadThreads,
     startedServers,
     localServers: localServers({ endpoints: working.flatMap(({ endpoints }) => endpoints) }),
-    hasFastLoad: !working.every(isSlowLoad),
   };
   return groups.flatMap((group) =>
     assignWorkers(group.plan.concurrentWorkers, group.plan.threads).map((workerIds, thread) => ({

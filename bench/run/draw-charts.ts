@@ -1,6 +1,6 @@
 // Draws the charts of a run, search or comparison. charts/ is imported on demand because its libraries are
 // slow to load.
-import { compileLate } from '../load/late-compiling.js';
+import { compileLate } from '../../platform/v8-flags.js';
 
 /**
  * Writes the run's PNGs and HTML report to its folder and returns their paths. `onChart` is called before

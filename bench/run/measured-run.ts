@@ -160,7 +160,7 @@ export class MeasuredRun {
     const intervalMs = probeIntervalMs(plan, host);
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
     // Create the `MachineWatch` before the load threads are ready, so that V8 optimizes its timed calculation
-    // first. A low-rate load delays the optimizing compiler (see late-compiling.ts).
+    // first.
     const machine = new MachineWatch({
       intervalMs: Math.min(Math.max(intervalMs, machineMsMin), machineMsMax),
       // The stores of the other loads must not count as other programs that disturb the machine.
