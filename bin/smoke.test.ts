@@ -36,6 +36,7 @@ test('npm run bench measures the bundled cluster and writes tables, charts and a
         'report.html',
         'results.json',
         'summary.csv',
+        'overview.png',
         'summary.png',
         ...labels.flatMap((label) => [
           `${label}_latencies.csv`,

@@ -68,7 +68,7 @@ describe('chartRequest', () => {
         {},
         '"rkv charts summary" takes its folder from --indir, but got "results/a"',
       ],
-      [['results/a'], { outfile: 'x.png' }, '--outfile applies only to "rkv charts summary"'],
+      [['a', 'b'], { outfile: 'x.png' }, 'draw one chart, but got 2 folders'],
       [['compare', 'a'], {}, '"rkv charts compare" takes at least two run folders, but got 1'],
       [['a'], { tag1: 'x' }, '--tag1 applies only to "rkv charts compare"'],
       [['a', ''], {}, 'folder 2 of 2 is an empty string'],

@@ -57,9 +57,9 @@ describe('latencyChart', () => {
   it('draws service times only when they are given', async () => {
     const service = rows.map((row) => ({ ...row, p99Us: 300 }));
     const beside = textsOf(await toSvg(latencyChart({ operation: 'get', rows, service, results: null })));
-    expect(beside).toContain('service 99');
+    expect(beside).toContain('service p99');
     const alone = textsOf(await toSvg(latencyChart({ operation: 'get', rows, results: null })));
-    expect(alone).not.toContain('service 99');
+    expect(alone).not.toContain('service p99');
   });
 
   it('breaks the lines where windows have no samples, instead of drawing zeros', async () => {
@@ -129,7 +129,7 @@ describe('throughputChart', () => {
     const svg = await toSvg(throughputChart({ operation: 'get', rows: stalled, results: null }));
     const line = linesIn(svg, outcomeColors.ok).find((commands) => countOf(commands, 'L') > 1);
     expect(countOf(line!, 'M')).toBe(1);
-    expect(dotsIn(svg, outcomeColors.error)).toBe(6);
+    expect(dotsIn(svg, outcomeColors.error)).toBe(2);
   });
 
   it('divides by the length of the window', async () => {
@@ -238,13 +238,11 @@ describe('percentileChart', () => {
 describe('the chart header', () => {
   it('names the operation and the run', async () => {
     const texts = textsOf(await toSvg(latencyChart({ operation: 'get', rows, results: sampleResults() })));
-    expect(texts).toContain('get latency');
-    const line = texts.find((text) => text.startsWith('driver rkv')) ?? '';
-    for (const part of ['16 workers', '12 s', 'run 20240501-sample', 'verdict VALID'])
-      expect(line).toContain(part);
+    expect(texts.join('\n')).toMatch(/^get latency on .+\n.*16 workers, closed loop +· +12 s$/m);
+    expect(texts).toEqual(expect.arrayContaining(['rkv run 20240501-sample', 'VALID']));
   });
 
-  it('shows any verdict other than VALID in red, with its reasons', async () => {
+  it('shows any verdict other than VALID, with its reason', async () => {
     const results = sampleResults({
       verdict: { kind: 'GENERATOR-BOUND', reasons: ['the load thread was busy'] },
     });
@@ -256,7 +254,7 @@ describe('the chart header', () => {
     ]) {
       const svg = await toSvg(spec);
       expect(textsOf(svg)).toEqual(expect.arrayContaining(['GENERATOR-BOUND', 'the load thread was busy']));
-      expect(svg).toContain(`fill="${inkColors.warning}"`);
+      expect(svg).toContain(`fill="${inkColors.doubt}"`);
     }
   });
 });
@@ -307,18 +305,19 @@ describe('summaryChart', () => {
     expect(textsOf(await toSvg(summaryChart(alike)))).not.toContain(own);
     const apart = { ...sampleRun(), operations: [operationTable('get', 1), operationTable('scan', 25)] };
     const texts = textsOf(await toSvg(summaryChart(apart)));
-    expect(texts.filter((text) => text === own)).toHaveLength(4);
+    expect(texts.filter((text) => text === own)).toHaveLength(3);
+    expect(texts, 'the p99.9 of scan').toContain('too few samples');
     expect(texts).toEqual(expect.arrayContaining(['20 ms', '600 ms']));
   });
 
-  it('grows wider rather than let columns become unreadable', { tags: 'slow' }, async () => {
+  it('wraps many operations into rows instead of growing wider', { tags: 'slow' }, async () => {
     const widthOf = async (count: number) => {
       const operations = Array.from({ length: count }, (_, i) => operationTable(`operation ${i}`, 1));
       const run = { ...sampleRun(), operations, summary: summaryOf(operations), results: null };
       return Number(/ width="([\d.]+)"/.exec(await toSvg(summaryChart(run)))?.[1]);
     };
-    expect(await widthOf(1)).toBe(1_280);
-    expect(await widthOf(10)).toBeGreaterThanOrEqual(10 * 180);
+    expect(await widthOf(1)).toBe(960);
+    expect(await widthOf(7)).toBe(960);
   });
 
   it('draws a run without operations, and one without windows', async () => {

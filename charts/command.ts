@@ -3,6 +3,8 @@
 
 import type { Argv, CommandModule } from 'yargs';
 import { resolveCurrent } from '../results/current-run.js';
+import { sidePxMax } from './paint.js';
+import type { Presentation } from './present-chart.js';
 import { ChartError } from './render.js';
 
 interface ChartsArguments extends ChartFlags {
@@ -14,8 +16,8 @@ export const chartsCommand: CommandModule<object, ChartsArguments> = {
   command: 'charts [dir..]',
   describe: 'Draw charts of stored runs',
   builder: (yargs) => options(yargs) as unknown as Argv<ChartsArguments>,
-  handler: async ({ dir = [], indir, outfile, tag1, dir2, tag2, all }) => {
-    await draw(chartRequest(dir, { indir, outfile, tag1, dir2, tag2 }), { all }, (path) =>
+  handler: async ({ dir = [], all, ...flags }) => {
+    await draw(chartRequest(dir, flags), { all, ...presentationOf(flags) }, (path) =>
       process.stdout.write(`${path}\n`),
     );
   },
@@ -26,12 +28,14 @@ function options(yargs: Argv): Argv {
   return yargs
     .usage(
       'rkv charts [DIR..]\n' +
-        'rkv charts latency <operation> <csv> <png>\n' +
-        'rkv charts throughput <operation> <csv> <png>\n' +
+        'rkv charts [DIR] -o FILE\n' +
+        'rkv charts latency <operation> <csv> <file>\n' +
+        'rkv charts throughput <operation> <csv> <file>\n' +
         'rkv charts summary [-i DIR] [-o FILE]\n' +
         'rkv charts compare DIR DIR.. [-o FILE]\n' +
         'rkv charts compare -i DIR [-j TAG] -k DIR [-l TAG] [-o FILE]\n\n' +
-        'Draws all charts and report.html into the folder of each run or sweep, or the chart of a search or a comparison into its folder. ' +
+        'Draws all charts and report.html into the folder of each run, sweep or comparison, or the chart of a search. ' +
+        'With -o, --title or --size, draws only the main chart, which for a run is its overview. ' +
         'The subcommands draw one chart. <csv> is a _latencies.csv or _single.csv file. ' +
         'Files from basho_bench and rcl_bench work too.',
     )
@@ -49,8 +53,14 @@ function options(yargs: Argv): Argv {
     .option('tag1', { alias: 'j', ...text, describe: 'compare: label of the first run' })
     .option('dir2', { alias: 'k', ...text, describe: 'compare: the second run folder' })
     .option('tag2', { alias: 'l', ...text, describe: 'compare: label of the second run' })
-    .option('outfile', { alias: 'o', ...text, describe: 'summary, compare: output PNG file' })
+    .option('outfile', { alias: 'o', ...text, describe: 'Output file, ending in .png or .svg' })
+    .option('title', { ...text, describe: 'Heading above the chart' })
+    .option('size', { ...text, describe: 'Image size in pixels: a width such as 800, or 1920x1080' })
     .example('rkv charts', 'Draw the latest run')
+    .example(
+      'rkv charts -o slide.svg --title "Session cache" --size 1920x1080',
+      'Draw its overview for a slide',
+    )
     .example('rkv charts results/a results/b', 'Draw two runs')
     .example('rkv charts latency get results/current/get_single.csv get.png', 'Draw one chart')
     .example('rkv charts compare results/a results/b results/c -o abc.png', 'Overlay runs')
@@ -59,11 +69,11 @@ function options(yargs: Argv): Argv {
 
 async function draw(
   request: ChartRequest,
-  options: { all: boolean },
+  options: { all: boolean } & Presentation,
   onWritten: (path: string) => void,
 ): Promise<void> {
   // The import is lazy, so that `rkv --help` does not wait for Vega.
-  const { drawCompared, drawFolder, drawLatency, drawSummary, drawThroughput } = await import(
+  const { drawAnswer, drawCompared, drawFolder, drawLatency, drawSummary, drawThroughput } = await import(
     './draw-run.js'
   );
   switch (request.kind) {
@@ -72,12 +82,21 @@ async function draw(
         for (const path of await drawFolder(resolveCurrent(directory), options)) onWritten(path);
       }
       return;
+    case 'answer':
+      return onWritten(
+        await drawAnswer(
+          resolveCurrent(request.directory),
+          request.pngPath && resolveCurrent(request.pngPath),
+          options,
+        ),
+      );
     case 'latency':
       return onWritten(
         await drawLatency(
           resolveCurrent(request.csvPath),
           resolveCurrent(request.pngPath),
           request.operation,
+          options,
         ),
       );
     case 'throughput':
@@ -86,6 +105,7 @@ async function draw(
           resolveCurrent(request.csvPath),
           resolveCurrent(request.pngPath),
           request.operation,
+          options,
         ),
       );
     case 'compare':
@@ -109,10 +129,13 @@ const defaultDirectory = 'results/current';
 type ChartRequest =
   | { kind: 'runs'; directories: string[] }
   | { kind: 'latency' | 'throughput'; operation: string; csvPath: string; pngPath: string }
+  | { kind: 'answer'; directory: string; pngPath: string | undefined }
   | { kind: 'summary'; directory: string; pngPath: string }
   | { kind: 'compare'; runs: { directory: string; label: string }[]; pngPath: string };
 
 interface ChartFlags {
+  title?: string | undefined;
+  size?: string | undefined;
   indir?: string | undefined;
   outfile?: string | undefined;
   /** These are compare.r's flags for the first run's label, the second run, and the second run's label. */
@@ -132,16 +155,39 @@ export function chartRequest(words: readonly string[], flags: ChartFlags): Chart
   if (compareFlag !== undefined)
     throw new ChartError(`--${compareFlag} applies only to "rkv charts compare"`);
   if (first === 'summary') return summaryRequest(rest, flags);
-  if (flags.indir !== undefined || flags.outfile !== undefined) {
-    const flag = flags.indir === undefined ? '--outfile' : '--indir';
+  if (flags.indir !== undefined)
     throw new ChartError(
-      `${flag} applies only to "rkv charts summary" and "rkv charts compare"; "rkv charts DIR..." draws into the folders`,
+      '--indir applies only to "rkv charts summary" and "rkv charts compare"; write "rkv charts DIR"',
+    );
+  if (first === 'latency' || first === 'throughput') {
+    if (flags.outfile === undefined) return operationRequest(first, rest);
+    throw new ChartError(
+      `--outfile does not apply to "rkv charts ${first}"; give the file as its last argument`,
     );
   }
-  if (first === 'latency' || first === 'throughput') return operationRequest(first, rest);
   const empty = words.indexOf('');
   if (empty !== -1) throw new ChartError(`folder ${empty + 1} of ${words.length} is an empty string`);
-  return { kind: 'runs', directories: first === undefined ? [defaultDirectory] : [...words] };
+  if ((flags.outfile ?? flags.title ?? flags.size) === undefined)
+    return { kind: 'runs', directories: first === undefined ? [defaultDirectory] : [...words] };
+  if (rest.length > 0)
+    throw new ChartError(
+      `--outfile, --title and --size draw one chart, but got ${words.length} folders; give one, or use "rkv charts compare"`,
+    );
+  return { kind: 'answer', directory: first ?? defaultDirectory, pngPath: flags.outfile };
+}
+
+const sidePxMin = 100;
+
+function presentationOf({ title, size }: ChartFlags): Presentation {
+  if (Array.isArray(title)) throw new ChartError('--title was given more than once; give one title');
+  if (size === undefined) return { title };
+  const sides = /^\d+(?:[x×]\d+)?$/i.test(size) ? size.split(/\D/).map(Number) : [];
+  const [widthPx, heightPx] = sides;
+  if (widthPx === undefined || sides.some((px) => px < sidePxMin || px > sidePxMax))
+    throw new ChartError(
+      `--size is "${size}"; give a width such as 800 or a size such as 1920x1080, from ${sidePxMin} to ${sidePxMax} pixels`,
+    );
+  return { title, size: heightPx === undefined ? { widthPx } : { widthPx, heightPx } };
 }
 
 function operationRequest(kind: 'latency' | 'throughput', rest: readonly string[]): ChartRequest {

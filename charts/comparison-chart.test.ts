@@ -21,12 +21,48 @@ test('equal ratios are equally far apart', async () => {
   const svg = await chartOf([-0.75, 0, 3]);
   const points = svg.matchAll(/mark-symbol[^>]*><path[^>]* transform="translate\(([\d.]+)/g);
   const [quarter = 0, same = 0, fourfold = 0] = [...points].map(([, x]) => Number(x));
-  expect(same - quarter).toBeGreaterThan(100);
+  expect(same - quarter).toBeGreaterThan(40);
   expect(fourfold - same).toBeCloseTo(same - quarter, 3);
 });
 
 test('an absurd interval, as version 0.1 stored them, is cut off', async () => {
   const svg = await chartOf([5], 5.9e58);
   expect(svg).toContain('6× to &gt;1000×');
-  expect(svg).toContain('>10×<');
+  expect(svg).toContain('>100×<');
+});
+
+test.each([[0.001], [0.35], [5], [-0.6]])(
+  'a change of %d has ticks on both sides of no change',
+  async (effect) => {
+    const labels = /role-axis-label.*?<\/g>/.exec(await chartOf([effect]))![0];
+    expect(labels).toMatch(/<\/text>.*>(?:0%|1×)<.*<text/);
+  },
+);
+
+test('the title is the answer without its advice, above both stores, the load and plain values', async () => {
+  const row = {
+    metric: 'store_cpu_us_per_op',
+    a: 2,
+    b: 3,
+    effect: 0.5,
+    interval: { low: 0.4, high: 0.6 },
+    finding: 'worse',
+    outcome: 'failed',
+  } as const;
+  const svg = await toSvg(
+    comparisonChart({
+      ...sampleComparison(),
+      baseline: { label: 'old', runs: 4, store: 'Redis 6.2.6', load: 'eval' },
+      sides: [{ label: 'new', runs: 4, store: 'new (Redis 7.0.4)', load: 'eval', metrics: [row] }],
+      conclusion: {
+        outcome: 'failed',
+        exitCode: 4,
+        checks: [],
+        headline: 'FAILED: new is slower; try again',
+      },
+    }),
+  );
+  for (const text of ['new is slower', 'FAILED', 'eval', 'CPU time per operation', '2 µs', '3 µs'])
+    expect(svg).toContain(`>${text}<`);
+  expect(svg).toContain('new (Redis 7.0.4) against old (Redis 6.2.6)');
 });

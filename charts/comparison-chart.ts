@@ -1,24 +1,38 @@
 // Draws each effect of a comparison as a ratio to the baseline, with its confidence interval and the
 // run-to-run noise and the tolerance. The axis is logarithmic, so the ratios 2 and 0.5 are equally far from 1. Colours show
 // whether a result is better or worse, not whether the value rose or fell.
+
 import type { TopLevelSpec } from 'vega-lite';
+import { type ComparisonRecord, formatChange, ratioShownMax } from '../results/findings.js';
+import { percent } from '../results/format.js';
+import { statisticOf } from '../results/metrics.js';
+import { metricName } from '../results/text/metric-names.js';
 import {
-  type ComparisonRecord,
-  formatChange,
-  formatChangeInterval,
-  ratioShownMax,
-} from '../results/findings.js';
-import { counted, percent } from '../results/format.js';
-import { type StatisticName, statisticOf } from '../results/metrics.js';
-import { axisTicks, type ChartLayer, type PositionEncoding, textLayer } from './chart-layer.js';
-import { conclusionWarning } from './describe-run.js';
-import { fitText } from './font.js';
+  axisTicks,
+  boxLayer,
+  type ChartLayer,
+  type PlacedText,
+  type PositionEncoding,
+  textLayer,
+} from './chart-layer.js';
+import {
+  comparedLoad,
+  comparisonTitle,
+  levelText,
+  type RowText,
+  rowText,
+  runsText,
+  statisticIn,
+} from './describe-comparison.js';
+import { conclusionWarning, shortReason } from './describe-run.js';
+import { fitName, textWidth } from './font.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
 import { inkColors, outcomeColors } from './theme.js';
 
 interface Effect {
-  name: string;
-  text: string;
+  text: RowText;
+  /** The side's label, if there are several sides. */
+  side: string | undefined;
   color: string;
   effect: number;
   low: number;
@@ -30,12 +44,13 @@ interface Effect {
   isGated: boolean;
 }
 
-const rowPx = 30;
-const leftPx = 190;
-const rightPx = 290;
-/** The height of the header, the axis and its title. */
-const aroundPx = 170;
-const warningPx = 20;
+const rowPx = 38;
+const leftPx = 430;
+const rightPx = 206;
+/** The right edges of the columns with the values of the two sides. */
+const valuesXPx = [-128, -20] as const;
+/** The height of the header, the column headings and the axis. */
+const aroundPx = 154;
 
 const findingColors = {
   better: outcomeColors.ok,
@@ -47,57 +62,130 @@ const findingColors = {
 const checkColors = {
   passed: outcomeColors.ok,
   failed: inkColors.warning,
-  inconclusive: inkColors.quiet,
+  inconclusive: inkColors.doubt,
 } as const;
 
 export function comparisonChart(comparison: ComparisonRecord): TopLevelSpec {
   const rows = effectsOf(comparison);
-  const warning = conclusionWarning(comparison.conclusion);
+  const { conclusion, sides } = comparison;
+  const warning = conclusionWarning(conclusion);
+  const ungated = (conclusion?.checks ?? [])
+    .filter(({ required }) => !required)
+    .map(({ name }) => plainNames(name));
   const frame = {
-    title: `Compared with ${comparison.baseline.label}`,
-    run: { line: describe(comparison), warning },
+    title: answerOf(comparison),
+    run: {
+      stores: [
+        [comparisonTitle(comparison), ...sides.slice(0, 1).map((side) => runsText(side, comparison))].join(
+          '  ·  ',
+        ),
+      ],
+      line: comparedLoad(comparison),
+      facts: ungated.length === 0 ? [] : [{ name: 'Not gated, and worse', text: ungated.join(', ') }],
+      warning: warning && { ...warning, reasons: '' },
+      approval: conclusion && 'PASSED',
+    },
     lanesPx: 0,
     leftPx,
     rightPx,
-    heightPx: aroundPx + (warning === null ? 0 : warningPx) + Math.max(3, rows.length) * rowPx,
+    heightPx: aroundPx + Math.max(1, rows.length) * rowPx,
   };
-  return framedChart(frame, (area) => plot(rows, area, comparison.tolerance));
+  return framedChart(frame, (area) => {
+    const { layers, isEmpty } = plot(rows, area, comparison.tolerance);
+    return { layers: [...tableLayers(rows, comparison, area), ...layers], isEmpty };
+  });
 }
 
-function describe({ design, slices, confidence, baseline, sides }: ComparisonRecord): string {
-  const runs = [baseline, ...sides].map(({ label, runs }) => `${label}: ${counted(runs, 'run')}`);
-  const how = {
-    pairs: slices === undefined ? 'interleaved' : `in slices of ${Math.round(slices.sliceMs)} ms`,
-    groups: 'measured independently',
-    single: 'run-to-run variation unknown',
-  };
-  return [...runs, how[design], `${Number((confidence * 100).toFixed(1))}% intervals`].join('  ·  ');
+/** Shortens the headline to what the rows do not repeat. */
+function answerOf({ conclusion, baseline, sides }: ComparisonRecord): string {
+  if (conclusion === undefined) return `Compared with ${baseline.label}`;
+  const answer = conclusion.headline.replace(/^\w+: /, '');
+  if (conclusion.outcome !== 'passed') return plainNames(shortReason(answer));
+  const ending = ` worse than ${baseline.label}`;
+  if (answer.includes(ending)) return answer.slice(0, answer.indexOf(ending) + ending.length);
+  return `${sides.map(({ label }) => label).join(', ')} passed against ${baseline.label}`;
+}
+
+/** A check is named `METRIC of SIDE`. */
+function plainNames(text: string): string {
+  return text.replace(/^\S+(?= of )/, metricName);
+}
+
+function tableLayers(
+  rows: readonly Effect[],
+  { baseline, sides, confidence }: ComparisonRecord,
+  { widthPx }: FrameArea,
+): ChartLayer[] {
+  const [nameXPx, changeXPx, endXPx] = [18 - leftPx, widthPx + 18, widthPx + rightPx - 18];
+  const quiet = { sizePx: 12, color: inkColors.quiet };
+  const plain = { sizePx: 13, color: inkColors.title };
+  const values = (
+    texts: readonly string[],
+    yPx: number,
+    style: Pick<PlacedText, 'sizePx' | 'color'>,
+  ): PlacedText[] =>
+    texts.map((text, i) => ({
+      ...style,
+      text: fitName(text, 104, style),
+      xPx: valuesXPx[i]!,
+      yPx,
+      align: 'right',
+    }));
+  const cells = rows.flatMap(({ text, side, color: own }, i): PlacedText[] => {
+    const yPx = (i + 0.5) * rowPx;
+    const color = own === inkColors.axis ? inkColors.quiet : own;
+    const roomPx = valuesXPx[0] - nameXPx - textWidth(text.a, plain.sizePx) - 14;
+    return [
+      {
+        ...plain,
+        text: fitName(text.name, roomPx, plain),
+        xPx: nameXPx,
+        yPx: side === undefined ? yPx : yPx - 7,
+      },
+      { ...quiet, text: fitName(side ?? '', roomPx, quiet), xPx: nameXPx, yPx: yPx + 9 },
+      ...values([text.a, text.b], yPx, plain),
+      { ...plain, text: text.change, color, bold: true, xPx: changeXPx, yPx: yPx - 7 },
+      { ...quiet, text: text.interval === '-' ? 'no interval' : text.interval, xPx: changeXPx, yPx: yPx + 9 },
+      { ...quiet, text: text.finding, color, xPx: endXPx, yPx: yPx - 7, align: 'right' },
+    ];
+  });
+  return [
+    boxLayer(
+      ...rows.map((_, i) => ({
+        xPx: nameXPx,
+        yPx: i * rowPx,
+        widthPx: endXPx - nameXPx,
+        heightPx: 1,
+        color: inkColors.grid,
+      })),
+    ),
+    textLayer(
+      ...values([baseline.label, sides.length === 1 ? sides[0]!.label : 'candidate'], -12, quiet),
+      { ...quiet, text: `change, ${levelText(confidence)} interval`, xPx: changeXPx, yPx: -12 },
+      ...cells,
+    ),
+  ];
 }
 
 function effectsOf({ sides, noise, tolerance }: ComparisonRecord): Effect[] {
   const metrics = [...new Set(sides.flatMap((side) => side.metrics.map(({ metric }) => metric)))];
   return metrics.flatMap((name) =>
-    sides.flatMap(({ label, runsNeeded, metrics: measured }) => {
-      const found = measured.find(({ metric }) => metric === name);
+    sides.flatMap((side) => {
+      const found = side.metrics.find(({ metric }) => metric === name);
       if (found === undefined) return [];
       const { interval, finding, outcome, isGated = true } = found;
       const limit = isGated ? limitOf(name, tolerance) : undefined;
-      const judged = limit === undefined ? undefined : outcome;
       const effect = found.effect ?? Number.POSITIVE_INFINITY;
       const low = interval.low ?? Number.NEGATIVE_INFINITY;
       const high = interval.high ?? Number.POSITIVE_INFINITY;
-      const range = formatChangeInterval({ low, high });
-      const size =
-        found.effect === null ? 'up from zero' : formatChange(effect) + (range ? ` (${range})` : '');
-      const undetected = runsNeeded ? 'too few runs' : 'not significant';
       return [
         {
-          name: sides.length === 1 ? name : `${name}, ${label}`,
-          text: `${size}, ${isGated ? (judged ?? (finding === 'no difference seen' ? undetected : finding)) : 'not gated'}`,
+          text: rowText(found, side, tolerance),
+          side: sides.length === 1 ? undefined : side.label,
           color: isGated
-            ? judged === undefined
+            ? outcome === undefined
               ? findingColors[finding]
-              : checkColors[judged]
+              : checkColors[outcome]
             : inkColors.axis,
           limit,
           isGated,
@@ -114,8 +202,8 @@ function effectsOf({ sides, noise, tolerance }: ComparisonRecord): Effect[] {
 
 /** Error rates have rules of their own, so they get no limit. */
 function limitOf(metric: string, tolerance: number | null | undefined): number | undefined {
-  const statistic = metric.split('.').at(-1) as StatisticName;
-  if (tolerance == null || statistic === 'errors') return undefined;
+  const statistic = statisticIn(metric);
+  if (tolerance == null || statistic === undefined || statistic === 'errors') return undefined;
   return statisticOf(statistic).better === 'higher' ? -tolerance : tolerance;
 }
 
@@ -134,10 +222,11 @@ function plot(rows: readonly Effect[], area: FrameArea, tolerance: number | null
   // Unbounded intervals, and error rates that may fall to zero, are drawn to the edge of the plot and do not
   // affect the axis range.
   const ends = [0, ...changes.filter((change) => Number.isFinite(change) && change > -1).map(logRatio)];
-  const [least, most] = [Math.min(...ends), Math.max(...ends)];
-  const padding = Math.max((most - least) * 0.08, 0.005);
-  const domain = [least - padding, most + padding] as const;
-  const x = ratioEncoding(domain, [
+  const ticks = ratioTicks(Math.exp(Math.min(...ends)), Math.exp(Math.max(...ends)));
+  const all = [...ends, ...ticks.map(Math.log)];
+  const [least, most] = [Math.min(...all), Math.max(...all)];
+  const domain = [least - (most - least) * 0.06, most + (most - least) * 0.06] as const;
+  const x = ratioEncoding(domain, ticks, [
     ...(rows.some(({ noise }) => noise > 0) ? ['grey: typical run-to-run noise'] : []),
     ...(rows.some(({ limit }) => limit !== undefined)
       ? [`shaded: beyond the tolerance of ${percent(tolerance!)}`]
@@ -193,21 +282,6 @@ function rowLayers(
       mark: { type: 'point', filled: true, color: row.color, size: 70, opacity: 1 },
       encoding: { y, x: { value: place(row.effect) } },
     },
-    textLayer({
-      text: fitText(row.name, leftPx - 40, { sizePx: 12 }),
-      xPx: -12,
-      yPx,
-      sizePx: 12,
-      color: inkColors.text,
-      align: 'right',
-    }),
-    textLayer({
-      text: fitText(row.text, rightPx - 20, { sizePx: 12 }),
-      xPx: area.widthPx + 12,
-      yPx,
-      sizePx: 12,
-      color: row.color === inkColors.axis ? inkColors.quiet : row.color,
-    }),
   ];
 }
 
@@ -238,25 +312,25 @@ function inverse(change: number): number {
   return 1 / (1 + change) - 1;
 }
 
-/** Returns round ratios within the range: evenly spaced if it is narrow, and by powers of ten if it is wide. */
+/** Returns up to five round ratios for the range, with at least one on each side of 1. */
 function ratioTicks(low: number, high: number): number[] {
-  const within = (ratio: number): boolean => ratio >= low && ratio <= high;
-  if (high / low > 5) {
-    const mantissas = high / low > 300 ? [1] : [1, 2, 5];
-    return [-3, -2, -1, 0, 1, 2, 3]
-      .flatMap((power) => mantissas.map((one) => one * 10 ** power))
-      .filter(within);
-  }
-  const wanted = (high - low) / 6;
-  const power = 10 ** Math.floor(Math.log10(wanted));
-  const step = ([1, 2, 5].find((one) => one * power >= wanted) ?? 10) * power;
-  return Array.from({ length: 15 }, (_, i) => 1 + (i - 7) * step).filter(within);
+  const steps = [-3, -2, -1, 0, 1, 2, 3];
+  const scales = [
+    ...[0.005, 0.01, 0.02, 0.05, 0.1, 0.2].map((step) => steps.map((i) => 1 + i * step)),
+    ...[2, 10, 100].map((factor) => steps.map((i) => factor ** i)),
+  ];
+  const scale = scales.find((one) => high / low <= one[4]! ** 3.3) ?? scales.at(-1)!;
+  return scale.filter((ratio, i) => Math.abs(steps[i]!) <= 1 || (ratio >= low && ratio <= high));
 }
 
-function ratioEncoding([min, max]: readonly [number, number], legend: readonly string[]): PositionEncoding {
-  // Within a few percent, ratios such as 0.985 are harder to read than changes.
-  const isNarrow = Math.max(-min, max) < Math.log(1.25);
-  const ticks = ratioTicks(Math.exp(min), Math.exp(max)).map((ratio) => ({
+function ratioEncoding(
+  [min, max]: readonly [number, number],
+  ratios: readonly number[],
+  legend: readonly string[],
+): PositionEncoding {
+  // Below a factor of two, ratios such as 0.985 are harder to read than changes.
+  const isNarrow = Math.max(...ratios) < 2;
+  const ticks = ratios.map((ratio) => ({
     value: Number(Math.log(ratio).toFixed(9)),
     label: isNarrow ? formatChange(ratio - 1) : `${Number(ratio.toPrecision(6))}×`,
   }));
@@ -264,9 +338,7 @@ function ratioEncoding([min, max]: readonly [number, number], legend: readonly s
     field: 'logRatio',
     type: 'quantitative',
     scale: { domain: [min, max], nice: false, zero: false },
-    title: [isNarrow ? 'Change from the baseline' : 'Ratio to the baseline (log scale)', ...legend].join(
-      '; ',
-    ),
+    title: [isNarrow ? 'Change' : 'Ratio (log scale)', ...legend].join('; '),
     axis: { ...axisTicks(ticks), grid: true },
   };
 }

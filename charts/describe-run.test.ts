@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { conclude } from '../results/checks.js';
-import type { Results } from '../results/schema.js';
 import { describeRun, formatDuration } from './describe-run.js';
-import { sampleResults } from './testing/samples.js';
+import { sampleFailover, sampleResults } from './testing/samples.js';
 
 describe('describeRun', () => {
   it('says that a run ended early, and how', () => {
@@ -21,7 +20,7 @@ describe('describeRun', () => {
   it('warns about every verdict except VALID', () => {
     expect(describeRun(sampleResults())?.warning).toBeNull();
     const invalid = sampleResults({ verdict: { kind: 'INVALID', reasons: ['one', 'two'] } });
-    expect(describeRun(invalid)?.warning).toEqual({ verdict: 'INVALID', reasons: 'one; two' });
+    expect(describeRun(invalid)?.warning).toEqual({ verdict: 'INVALID', reasons: 'one' });
   });
 
   it('does not call a run verified if a guarantee was inconclusive', () => {
@@ -32,7 +31,7 @@ describe('describeRun', () => {
       reason: 'no reads',
       required: true,
     } as const;
-    const verification = { violations: {} } as Results['verification'];
+    const verification = { ...sampleFailover().verification!, violations: {} };
     expect(describeRun({ ...sampleResults(), verification, conclusion: conclude([check]) })).toMatchObject({
       line: expect.stringContaining('verification inconclusive'),
       warning: { verdict: 'INCONCLUSIVE', reasons: 'integrity: no reads' },

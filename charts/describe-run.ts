@@ -1,52 +1,107 @@
-// Describes a run for a chart's header: a one-line summary, and a warning if the results are not reliable.
+// Describes a run for a chart's header: its load, its result, and its verdict with one reason. Advice is left to the report.
 
 import type { Conclusion } from '../results/checks.js';
-import { counted } from '../results/format.js';
+import { combinedOutage } from '../results/outage.js';
 import type { Results } from '../results/schema.js';
-import { describeFailover } from '../results/text/describe-failover.js';
+import { isLossLowerBound, lostWritesOf } from '../results/text/lost-writes.js';
+import { outageCell } from '../results/text/outage-text.js';
+import { loadText, resultText, storeText } from '../results/text/run-subject.js';
 import type { PageFact } from './page/page-run.js';
 
 export interface RunDescription {
+  /** Lines that name the stores, if the title does not. */
+  stores?: readonly string[];
   line: string;
-  /** What the run's faults did to the store. */
+  /** The main results. One with an empty name is shown without it. */
   facts?: readonly PageFact[];
   /** Null if the verdict is VALID and no required check failed or was inconclusive. */
   warning: { verdict: string; reasons: string } | null;
+  /** The verdict to show if there is no warning. */
+  approval?: string | undefined;
+  /** Says in small print where the data comes from. */
+  source?: string;
 }
 
-/** Returns null for a run without results.json. */
-export function describeRun(results: Results | null): RunDescription | null {
+/** Returns a title such as `get latency on Valkey 8.1.1`. */
+export function titleOn(what: string, results: Results | null): string {
+  return results === null ? what : `${what} on ${storeText(results)}`;
+}
+
+/** The numbers are those of `operation`, or else of the whole run. Returns null for a run without results.json. */
+export function describeRun(results: Results | null, operation?: string): RunDescription | null {
   if (results === null) return null;
-  const { run, config, verdict } = results;
-  const isValid = verdict.kind === 'VALID';
-  const parts = [
-    ...(run.name === undefined ? [] : [run.name]),
-    results.topology === undefined ? `driver ${config.driver}` : results.target.description,
-    results.groups
-      ? counted(results.groups.length, 'group')
-      : config.mode === 'rate'
-        ? 'open loop'
-        : 'closed loop',
-    `${count(config.concurrentWorkers)} ${config.concurrentWorkers === 1 ? 'worker' : 'workers'}`,
-    lengthOf(run),
-    `run ${run.id}`,
-    `${run.startedAt.slice(0, 16).replace('T', ' ')} UTC`,
-    ...(isValid ? ['verdict VALID'] : []),
-    ...violationsOf(results),
-  ];
+  const { run, total, operations } = results;
+  const measured = operation === undefined ? total : new Map(Object.entries(operations)).get(operation);
+  const failure = storeFailure(results);
+  const parts = [run.name ?? [], loadText(results), lengthOf(run), failure ? [] : violationsOf(results)];
   return {
-    line: parts.join('  ·  '),
-    facts: describeFailover(results),
-    warning: isValid
-      ? conclusionWarning(results.conclusion)
-      : { verdict: verdict.kind, reasons: verdict.reasons.join('; ') },
+    line: parts.flat().join('  ·  '),
+    facts: [...(measured ? [{ name: '', text: resultText(measured) }] : []), ...faultFacts(results)],
+    warning: failure ?? runWarning(results),
+    approval: results.conclusion?.headline.startsWith('PASSED') ? 'PASSED' : 'VALID',
+    source: `rkv run ${run.id}`,
   };
+}
+
+/** Returns the outage and the lost writes of a run that had a fault or lost data. */
+export function faultFacts({ faults, verification }: Results): PageFact[] {
+  const outage = combinedOutage(faults);
+  const lost = lostWritesOf(verification);
+  const facts = outage
+    ? [{ name: 'Outage', text: outageCell(outage), isBad: outage.periods.length > 0 }]
+    : [];
+  if (typeof lost === 'number' && lost > 0)
+    return [
+      ...facts,
+      {
+        name: 'Lost writes',
+        text: `${isLossLowerBound(verification!) ? '≥ ' : ''}${count(lost)}`,
+        isBad: true,
+      },
+    ];
+  return outage ? [...facts, { name: 'Lost writes', text: String(lost || 'none found') }] : [];
+}
+
+/** A broken guarantee makes the verdict INVALID, which on a chart would read as a bad test. */
+function storeFailure({ conclusion, verification }: Results): RunDescription['warning'] {
+  const broken = conclusion?.checks.filter(
+    ({ kind, outcome }) => kind === 'guarantee' && outcome === 'failed',
+  );
+  const shown =
+    broken?.find(({ required }) => required) ?? broken?.find(({ name }) => name === 'no-lost-writes');
+  if (shown !== undefined)
+    return {
+      verdict: shown.required ? 'STORE FAILED' : 'STORE LOST DATA',
+      reasons: shortReason(`${shown.name}: ${shown.reason}`),
+    };
+  // Version 0.1 wrote no conclusion.
+  const [name] = broken === undefined ? (verification?.broken ?? []) : [];
+  return name === undefined
+    ? null
+    : { verdict: 'STORE FAILED', reasons: `The store broke a guarantee: ${name}` };
+}
+
+function runWarning({ verdict: { kind, reasons }, conclusion }: Results): RunDescription['warning'] {
+  const unmet = conclusionWarning(conclusion);
+  if (kind === 'VALID') return unmet;
+  if (unmet?.verdict === 'FAILED' && kind !== 'INVALID') return { ...unmet, verdict: `FAILED, ${kind}` };
+  return { verdict: kind, reasons: shortReason(reasons[0] ?? '') };
 }
 
 /** Turns a conclusion that did not pass into the warning of a chart's header. */
 export function conclusionWarning(conclusion: Conclusion | undefined): RunDescription['warning'] {
   if (conclusion === undefined || conclusion.outcome === 'passed') return null;
-  return { verdict: conclusion.outcome.toUpperCase(), reasons: conclusion.headline.replace(/^\w+: /, '') };
+  return {
+    verdict: conclusion.outcome.toUpperCase(),
+    reasons: shortReason(conclusion.headline.replace(/^\w+: /, '')),
+  };
+}
+
+/** Keeps the first finding. In every message, advice follows a full stop or a semicolon. */
+export function shortReason(text: string): string {
+  return text
+    .replace(/; see [^()]*(?=\))| \(see [^()]*\)/g, '')
+    .split(/(?:\. (?=[A-Z])|; |, and (?=(?:nearly )?all ))(?![^(]*\))/)[0]!;
 }
 
 /** Lists the number of violations of each kind in a verified run. */

@@ -47,6 +47,7 @@ async function chartFiles(): Promise<string[]> {
 const names = [
   'latency_get-own-puts.png',
   'latency_get.png',
+  'overview.png',
   'report.html',
   'summary.png',
   'throughput_get-own-puts.png',
@@ -98,9 +99,9 @@ describe('drawRun', () => {
     expect(paths).toEqual(announced.map((name) => join(directory, name)));
     expect(sizeOf(await readFile(join(directory, 'latency_get.png')))).toEqual({
       widthPx: 1800,
-      heightPx: 1000,
+      heightPx: expect.any(Number),
     });
-    expect(sizeOf(await readFile(join(directory, 'summary.png'))).widthPx).toBe(2560);
+    expect(sizeOf(await readFile(join(directory, 'summary.png'))).widthPx).toBe(1920);
     const digests = () =>
       Promise.all(names.map(async (name) => hashOf(await readFile(join(directory, name)))));
     const first = await digests();
@@ -172,7 +173,7 @@ describe('drawRun', () => {
       exitCode: 3,
       message: expect.stringContaining('latency_get.png cannot be written'),
     });
-    expect(await chartFiles()).toEqual(['latency_get.png', 'summary.png']);
+    expect(await chartFiles()).toEqual(['latency_get.png', 'overview.png', 'summary.png']);
   });
 });
 
@@ -182,7 +183,7 @@ describe('drawLatency and drawThroughput', () => {
     for (const draw of [drawLatency, drawThroughput]) {
       const pngPath = join(directory, 'one.png');
       expect(await draw(csvPath, pngPath, 'get')).toBe(pngPath);
-      expect(sizeOf(await readFile(pngPath))).toEqual({ widthPx: 1800, heightPx: 1000 });
+      expect(sizeOf(await readFile(pngPath))).toEqual({ widthPx: 1800, heightPx: expect.any(Number) });
     }
   });
 
@@ -219,6 +220,18 @@ describe('rkv charts', () => {
     await rkv('charts', 'latency', '404', join(directory, 'get_latencies.csv'), join(directory, 'l.png'));
     written.mockRestore();
     expect(await chartFiles()).toEqual(['five.png', 'l.png']);
+  });
+
+  it('takes the format from the extension, and a title and a size', { tags: 'slow' }, async () => {
+    vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+    await rkv('charts', directory, '-o', join(directory, 'a.SVG'), '--title', 'A <b> & c');
+    expect(await readFile(join(directory, 'a.SVG'), 'utf8')).toMatch(
+      /^<svg .*>A &lt;b&gt; &amp; c<.*p99 latency/s,
+    );
+    await rkv('charts', directory, '--size', '640x360');
+    expect(sizeOf(await readFile(join(directory, 'overview.png')))).toEqual({ widthPx: 640, heightPx: 360 });
+    for (const size of ['big', '0', '800x', '800x99999'])
+      await expect(rkv('charts', directory, '--size', size)).rejects.toThrow('give a width');
   });
 
   it('fails with exit code 3 for a folder that holds no run', async () => {

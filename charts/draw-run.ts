@@ -2,6 +2,7 @@
 // gets. Each chart's appearance is defined in its own file.
 
 import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import type { TopLevelSpec } from 'vega-lite';
 import { resolveCurrent } from '../results/current-run.js';
@@ -13,10 +14,13 @@ import {
   type RunTables,
   readJson,
   readOperationTables,
+  readResults,
   readRun,
 } from '../results/read-run.js';
-import { sweepFileName } from '../results/sweep.js';
+import type { Results } from '../results/schema.js';
+import { sweepFileName, sweepSchema } from '../results/sweep.js';
 import { fileLabel, type PercentileRow } from '../results/tables.js';
+import { overviewFileName } from '../results/text/output-section.js';
 import { comparisonChart } from './comparison-chart.js';
 import { heatChart } from './heat-chart.js';
 import { type ChartedHistory, historyChart } from './history-chart.js';
@@ -27,18 +31,22 @@ import {
   throughputChart,
   weightShare,
 } from './operation-chart.js';
+import { overviewChart } from './overview-chart.js';
 import { type Painter, startPainter } from './painter.js';
 import { percentileChart } from './percentile-chart.js';
+import type { Presentation } from './present-chart.js';
 import { drawProfiles } from './profile/draw-profiles.js';
-import { toPng, toSvg, writeChart } from './render.js';
+import { saveChart, toSvg, writeChart } from './render.js';
 import { readReportAssets } from './report/assets.js';
 import type { Figure } from './report/figures.js';
 import type { Html } from './report/html.js';
 import { reportHtml } from './report/report.js';
 import { runsChart } from './runs-chart.js';
 import { searchChart } from './search-chart.js';
+import { readFindings, writeFindings } from './stored-findings.js';
 import { summaryChart } from './summary-chart.js';
 import { drawSweep } from './sweep/draw-sweep.js';
+import { sweepCharts } from './sweep/sweep-chart.js';
 import { violationChart } from './violation-chart.js';
 
 /** The data of one operation. `windows` and `percentiles` are missing if the run has no such files. */
@@ -56,11 +64,6 @@ const operationCharts: Readonly<Record<string, (subject: DrawnOperation) => TopL
   heatmap: ({ windows, ...subject }) => windows && heatChart({ ...subject, windows }),
   throughput: throughputChart,
   percentiles: ({ percentiles, ...subject }) => percentiles && percentileChart({ ...subject, percentiles }),
-};
-
-/** The charts that cover all operations, keyed by file name (`summary.png`). */
-const runCharts: Readonly<Record<string, (run: RunTables) => TopLevelSpec | undefined>> = {
-  summary: summaryChart,
 };
 
 const reportName = 'report.html';
@@ -85,16 +88,49 @@ export interface DrawRunOptions {
 export async function drawFolder(directory: string, options: DrawRunOptions = {}): Promise<string[]> {
   const inFolder = (name: string): string => join(directory, name);
   if (existsSync(inFolder(sweepFileName))) return drawSweep(directory);
+  if (existsSync(inFolder('search.json'))) return [await drawAnswer(directory)];
+  const findings = await readFindings(directory);
+  return findings === undefined ? drawRun(directory, options) : writeFindings(directory, findings);
+}
+
+/** Draws the one chart that has a folder's result, by default into that folder. */
+export async function drawAnswer(
+  directory: string,
+  path?: string,
+  presentation?: Presentation,
+): Promise<string> {
+  const { file, spec } = await answerChart(directory);
+  return draw(spec, path ?? join(directory, file), presentation);
+}
+
+async function answerChart(directory: string): Promise<{ file: string; spec: TopLevelSpec }> {
+  const inFolder = (name: string): string => join(directory, name);
+  if (existsSync(inFolder(sweepFileName))) {
+    const { file, spec } = sweepCharts(await readJson(inFolder(sweepFileName), sweepSchema))[0]!;
+    return { file, spec: spec() };
+  }
   if (existsSync(inFolder('search.json'))) {
     const search = await readJson(inFolder('search.json'), searchReportSchema);
-    return [await draw(searchChart(search), inFolder('search.png'))];
+    return { file: 'search.png', spec: searchChart(search, await lastRunIn(directory)) };
   }
-  if (existsSync(inFolder('comparison.json'))) {
-    const comparison = await readJson(inFolder('comparison.json'), comparisonReportSchema);
-    const { paths } = await drawProfiles(directory, comparison.profiles ?? []);
-    return [await draw(comparisonChart(comparison), inFolder('comparison.png')), ...paths];
-  }
-  return drawRun(directory, options);
+  const findings = await readFindings(directory);
+  if (findings !== undefined) return findings;
+  return {
+    file: overviewFileName,
+    spec: overviewChart(await readRun(directory), await histogramsIn(directory)),
+  };
+}
+
+/** Returns undefined if the runs were deleted or cannot be read. */
+async function lastRunIn(directory: string): Promise<Results | undefined> {
+  const paths = (await readdir(directory)).sort().map((name) => join(directory, name, 'results.json'));
+  const last = paths.findLast((path) => existsSync(path));
+  return last === undefined ? undefined : readResults(last).catch(() => undefined);
+}
+
+async function histogramsIn(directory: string): Promise<Map<string, HistogramWindow[]>> {
+  const log = join(directory, 'histograms.hlog');
+  return existsSync(log) ? readHistograms(log) : new Map();
 }
 
 /** Writes every chart of a run and report.html into the run's folder, and returns their paths. */
@@ -110,8 +146,7 @@ export async function drawRun(directory: string, options: DrawRunOptions = {}): 
 async function drawRunWith(painter: Painter, directory: string, options: DrawRunOptions): Promise<string[]> {
   const whole = await readRun(directory);
   const run = withOperations(whole, drawnOperations([whole], options));
-  const histogramLog = join(directory, 'histograms.hlog');
-  const windows = existsSync(histogramLog) ? await readHistograms(histogramLog) : new Map();
+  const windows = await histogramsIn(directory);
   const paths: string[] = [];
   const figures: DrawnFigure[] = [];
   const unwritten: { name: string; png: Promise<Uint8Array> }[] = [];
@@ -120,9 +155,10 @@ async function drawRunWith(painter: Painter, directory: string, options: DrawRun
     options.onChart?.(name);
     paths.push(await write(await png, join(directory, name)));
   };
-  for (const { name, spec, ...figure } of chartsOf(run, windows)) {
+  for (const { name, spec, ...figure } of chartsOf(run, whole, windows)) {
     const svg = await toSvg(spec);
-    figures.push({ ...figure, svg });
+    // The report's own header and panels show what the overview does.
+    if (name !== overviewFileName) figures.push({ ...figure, svg });
     const png = painter.paint(svg);
     // The promise is awaited later. Until then, a failure must not be an unhandled rejection.
     png.catch(() => {});
@@ -195,13 +231,21 @@ interface NamedChart {
  */
 function* chartsOf(
   run: RunTables,
+  whole: RunTables,
   windows: ReadonlyMap<string, readonly HistogramWindow[]>,
 ): Generator<NamedChart> {
-  for (const [what, chart] of Object.entries(runCharts)) {
-    const spec = chart(run);
-    if (spec !== undefined)
-      yield { name: `${what}.png`, title: `${what} of all operations`, operation: undefined, spec };
-  }
+  yield {
+    name: 'summary.png',
+    title: 'summary of all operations',
+    operation: undefined,
+    spec: summaryChart(run),
+  };
+  yield {
+    name: overviewFileName,
+    title: 'overview',
+    operation: undefined,
+    spec: overviewChart(whole, windows),
+  };
   for (const proof of run.results?.verification?.proofs ?? []) {
     const spec = violationChart(proof, run.results!);
     yield {
@@ -243,30 +287,40 @@ function subjectOf(
   };
 }
 
-/** Writes the summary chart of a run to `pngPath`. */
+/** Writes the summary chart of a run to `path`. */
 export async function drawSummary(
   directory: string,
-  pngPath: string,
-  options: Pick<DrawRunOptions, 'all'> = {},
+  path: string,
+  options: Pick<DrawRunOptions, 'all'> & Presentation = {},
 ): Promise<string> {
   const run = await readRun(directory);
-  return draw(summaryChart(withOperations(run, drawnOperations([run], options))), pngPath);
+  return draw(summaryChart(withOperations(run, drawnOperations([run], options))), path, options);
 }
 
 /**
  * Draws one operation's latency from its `_latencies.csv`. Uses the results.json in the same folder if there
  * is one.
  */
-export async function drawLatency(csvPath: string, pngPath: string, operation: string): Promise<string> {
-  return draw(latencyChart(await readSubject(csvPath, operation)), pngPath);
+export async function drawLatency(
+  csvPath: string,
+  path: string,
+  operation: string,
+  presentation?: Presentation,
+): Promise<string> {
+  return draw(latencyChart(await readSubject(csvPath, operation)), path, presentation);
 }
 
 /**
  * Draws one operation's throughput from its `_latencies.csv`. Uses the results.json in the same folder if
  * there is one.
  */
-export async function drawThroughput(csvPath: string, pngPath: string, operation: string): Promise<string> {
-  return draw(throughputChart(await readSubject(csvPath, operation)), pngPath);
+export async function drawThroughput(
+  csvPath: string,
+  path: string,
+  operation: string,
+  presentation?: Presentation,
+): Promise<string> {
+  return draw(throughputChart(await readSubject(csvPath, operation)), path, presentation);
 }
 
 async function readSubject(csvPath: string, operation: string): Promise<OperationSubject> {
@@ -276,15 +330,16 @@ async function readSubject(csvPath: string, operation: string): Promise<Operatio
   return {
     ...subjectOf(tables, { ...tables, name: named?.name ?? operation }),
     operation,
+    recordedAs: named?.name ?? label,
     successesOnly: tables.successesOnly === true,
   };
 }
 
-/** Overlays several runs in one chart and writes it to `pngPath`. */
+/** Overlays several runs in one chart and writes it to `path`. */
 export async function drawCompared(
   runs: readonly { directory: string; label: string }[],
-  pngPath: string,
-  options: Pick<DrawRunOptions, 'all'> = {},
+  path: string,
+  options: Pick<DrawRunOptions, 'all'> & Presentation = {},
 ): Promise<string> {
   const read = await Promise.all(
     runs.map(async (one) => ({ ...one, run: await readRun(resolveCurrent(one.directory)) })),
@@ -303,7 +358,8 @@ export async function drawCompared(
         options,
       ),
     ),
-    pngPath,
+    path,
+    options,
   );
 }
 
@@ -327,20 +383,20 @@ function legendLabel({ directory, label, run }: ComparedRun, all: readonly Compa
   return own.name === undefined ? label : `${time} ${own.name}`;
 }
 
-/** Writes the chart of a comparison to `pngPath`. `comparison` is the content of a comparison.json. */
-export async function drawComparison(comparison: unknown, pngPath: string): Promise<string> {
+/** Writes the chart of a comparison to `path`. `comparison` is the content of a comparison.json. */
+export async function drawComparison(comparison: unknown, path: string): Promise<string> {
   // The JSON round trip turns infinite values into null, as in the stored file.
   const parsed = comparisonReportSchema.parse(JSON.parse(JSON.stringify(comparison)));
-  return draw(comparisonChart(parsed), pngPath);
+  return draw(comparisonChart(parsed), path);
 }
 
-/** Writes a chart of one metric across all runs with the same name to `pngPath`. */
-export async function drawHistory(history: ChartedHistory, pngPath: string): Promise<string> {
-  return draw(historyChart(history), pngPath);
+/** Writes a chart of one metric across all runs with the same name to `path`. */
+export async function drawHistory(history: ChartedHistory, path: string): Promise<string> {
+  return draw(historyChart(history), path);
 }
 
-async function draw(spec: TopLevelSpec, pngPath: string): Promise<string> {
-  return write(await toPng(spec), pngPath);
+async function draw(spec: TopLevelSpec, path: string, presentation?: Presentation): Promise<string> {
+  return saveChart(await toSvg(spec), path, presentation);
 }
 
 async function write(bytes: Uint8Array, path: string): Promise<string> {

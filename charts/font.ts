@@ -31,12 +31,22 @@ export function fitText(text: string, widthPx: number, style: TextStyle): string
   return `${characters.join('').trimEnd()}…`;
 }
 
-/** Wraps the text at spaces into at most `linesMax` lines. Any overflow is truncated with an ellipsis. */
+/** Shortens a name in the middle, because long names often differ only at one end. */
+export function fitName(name: string, widthPx: number, style: TextStyle): string {
+  const clean = printable(name);
+  if (widthOf(clean, style) <= widthPx) return clean;
+  const reversed = (text: string): string => [...text].reverse().join('');
+  const end = reversed(fitText(reversed(clean), widthPx / 2, style)).slice(1);
+  return fitText(clean, widthPx - widthOf(end, style), style) + end;
+}
+
+/** Wraps the text at spaces into at most `linesMax` lines. An ellipsis replaces the words that do not fit. */
 export function wrapText(text: string, widthPx: number, linesMax: number, style: TextStyle): string[] {
   const lines: string[] = [];
   let rest = printable(text).split(' ');
   while (rest.length > 0) {
-    if (lines.length === linesMax - 1) return [...lines, fitText(rest.join(' '), widthPx, style)];
+    if (lines.length === linesMax - 1)
+      return [...lines, fitText(rest.join(' '), widthPx, style).replace(/[,;:]? \S{1,20}…$/, '…')];
     let count = 1;
     while (count < rest.length && widthOf(rest.slice(0, count + 1).join(' '), style) <= widthPx) count++;
     lines.push(fitText(rest.slice(0, count).join(' '), widthPx, style));

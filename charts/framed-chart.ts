@@ -3,9 +3,8 @@
 import type { TopLevelSpec } from 'vega-lite';
 import { boxLayer, type ChartLayer, type PlacedText, textLayer } from './chart-layer.js';
 import type { RunDescription } from './describe-run.js';
-import { fitText, printable, textWidth, wrapText } from './font.js';
-import type { PageFact } from './page/page-run.js';
-import { chartSize, inkColors, theme } from './theme.js';
+import { fitName, printable, textWidth, wrapText } from './font.js';
+import { chartSize, inkColors, outcomeColors, theme } from './theme.js';
 
 interface Frame {
   title: string;
@@ -42,7 +41,7 @@ export function framedChart(frame: Frame, plot: (area: FrameArea) => FramedPlot)
   const widthPx = chartSize.widthPx - leftPx - rightPx;
   const head = header(frame.title, frame.run, chartSize.widthPx);
   const topPx = head.heightPx + axisTitleHeightPx + frame.lanesPx;
-  const addedPx = (frame.addedPx ?? 0) + head.factsPx;
+  const addedPx = (frame.addedPx ?? 0) + head.extraPx;
   const heightPx = (frame.heightPx ?? chartSize.heightPx) + addedPx - topPx - chartSize.bottomPx;
   const { layers, isEmpty } = plot({
     widthPx,
@@ -58,16 +57,26 @@ export function framedChart(frame: Frame, plot: (area: FrameArea) => FramedPlot)
     padding: { left: leftPx, right: rightPx, top: topPx, bottom: chartSize.bottomPx },
     width: widthPx,
     height: heightPx,
-    layer: [...layers, ...head.layers(-leftPx, -topPx), ...(isEmpty ? [noSamples(widthPx, heightPx)] : [])],
+    layer: [
+      ...layers,
+      ...head.layers(-leftPx, -topPx),
+      ...footer(frame.run?.source, marginPx - leftPx, heightPx + chartSize.bottomPx - 11),
+      ...(isEmpty ? [noSamples(widthPx, heightPx)] : []),
+    ],
   };
 }
 
-export function noSamples(widthPx: number, heightPx: number): ChartLayer {
+function footer(source: string | undefined, xPx: number, yPx: number): ChartLayer[] {
+  const style = { sizePx: 10, color: inkColors.quiet };
+  return source === undefined ? [] : [textLayer({ ...style, text: fitName(source, 240, style), xPx, yPx })];
+}
+
+export function noSamples(widthPx: number, heightPx: number, text = 'no samples'): ChartLayer {
   return textLayer({
-    text: 'no samples',
+    text,
     xPx: widthPx / 2,
     yPx: heightPx / 2,
-    sizePx: 15,
+    sizePx: 13,
     color: inkColors.quiet,
     align: 'center',
   });
@@ -75,86 +84,70 @@ export function noSamples(widthPx: number, heightPx: number): ChartLayer {
 
 interface Header {
   heightPx: number;
-  /** The part of `heightPx` that the facts about faults take. */
-  factsPx: number;
+  /** The part of `heightPx` beyond one line each for the title and the load. It makes the image taller. */
+  extraPx: number;
   /** Returns the layers, given the image's top left corner in plot coordinates. */
   layers(leftPx: number, topPx: number): ChartLayer[];
 }
 
 const marginPx = 18;
-const titleSizePx = 18;
-const lineSizePx = 12;
 const badgeSizePx = 12;
-const reasonLinesMax = 2;
+const linesMax = 2;
 
 /**
- * Builds the header: the title, the run summary, and a red badge with reasons if there is a warning. It is
- * laid out manually, because Vega's title supports neither badges nor mixed colours.
+ * Builds the header: the title, the verdict as a badge, the load, the result and one reason. It is laid out
+ * manually, because Vega's title supports neither badges nor mixed colours.
  */
 export function header(title: string, run: RunDescription | null, widthPx: number): Header {
-  const roomPx = widthPx - 2 * marginPx;
-  const warning = run?.warning ?? null;
-  const badgeWidthPx = warning === null ? 0 : textWidth(warning.verdict, badgeSizePx, 'bold') + 20;
-  const reasons =
-    warning === null || warning.reasons === ''
-      ? []
-      : wrapText(warning.reasons, roomPx, reasonLinesMax, { sizePx: lineSizePx });
-  const facts = factLines(run?.facts ?? [], roomPx);
-  const factsPx = facts.length * factLinePx + (facts.length > 0 ? 4 : 0);
-  const titleRoomPx = roomPx - (badgeWidthPx === 0 ? 0 : badgeWidthPx + 16);
-  const fittedTitle = fitText(title, titleRoomPx, { sizePx: titleSizePx, face: 'bold' });
-
-  function layers(leftPx: number, topPx: number): ChartLayer[] {
-    const xPx = leftPx + marginPx;
-    const texts: PlacedText[] = [
-      { text: fittedTitle, xPx, yPx: topPx + 28, sizePx: titleSizePx, color: inkColors.title, bold: true },
-    ];
-    if (run !== null) {
-      const text = fitText(run.line, roomPx, { sizePx: lineSizePx });
-      texts.push({ text, xPx, yPx: topPx + 52, sizePx: lineSizePx, color: inkColors.quiet });
+  const verdict = run?.warning?.verdict ?? run?.approval;
+  const color = run?.warning ? warningColor(run.warning.verdict) : outcomeColors.ok;
+  const badgePx = verdict === undefined ? 0 : textWidth(verdict, badgeSizePx, 'bold') + 20;
+  const texts: PlacedText[] = [];
+  let bottomPx = 15;
+  const write = (text: string, style: Pick<PlacedText, 'sizePx' | 'color' | 'bold'>, besidePx = 0): void => {
+    if (text === '') return;
+    const font = { sizePx: style.sizePx, face: style.bold ? 'bold' : 'regular' } as const;
+    const linePx = style.sizePx + 8;
+    for (const line of wrapText(text, widthPx - 2 * marginPx - besidePx, linesMax, font)) {
+      texts.push({ ...style, text: line, xPx: marginPx, yPx: bottomPx + linePx / 2 });
+      bottomPx += linePx;
     }
-    for (const [i, text] of reasons.entries())
-      texts.push({ text, xPx, yPx: topPx + 72 + i * 17, sizePx: lineSizePx, color: inkColors.warning });
-    for (const [i, fact] of facts.entries())
-      texts.push({ ...fact, xPx, yPx: topPx + 76 + reasons.length * 17 + i * factLinePx });
-    if (warning === null) return [textLayer(...texts)];
-    const badge = {
-      xPx: leftPx + widthPx - marginPx - badgeWidthPx,
-      yPx: topPx + 17,
-      widthPx: badgeWidthPx,
-      heightPx: 22,
-      color: inkColors.warning,
-      radiusPx: 4,
-    };
-    texts.push({
-      text: warning.verdict,
-      xPx: badge.xPx + badgeWidthPx / 2,
-      yPx: topPx + 28,
-      sizePx: badgeSizePx,
-      color: inkColors.paper,
-      bold: true,
-      align: 'center',
-    });
-    return [boxLayer(badge), textLayer(...texts)];
+  };
+  write(title, { sizePx: 18, color: inkColors.title, bold: true }, badgePx + 16);
+  bottomPx += 1;
+  for (const line of [run?.stores ?? [], run?.line ?? []].flat())
+    write(line, { sizePx: 13, color: inkColors.text });
+  const facts = (run?.facts ?? []).map(({ name, text }) => (name === '' ? text : `${name}: ${text}`));
+  write(facts.join('  ·  '), { sizePx: 13, color: inkColors.title, bold: true });
+  write(run?.warning?.reasons ?? '', { sizePx: 13, color });
+  const badgeXPx = widthPx - marginPx - badgePx;
+  if (verdict !== undefined) {
+    const style = { sizePx: badgeSizePx, color: inkColors.paper, bold: true, align: 'center' } as const;
+    texts.push({ ...style, text: verdict, xPx: badgeXPx + badgePx / 2, yPx: 28 });
   }
-
-  return { heightPx: (run === null ? 44 : 66) + reasons.length * 17 + factsPx, factsPx, layers };
+  const heightPx = bottomPx + 3;
+  return {
+    heightPx,
+    extraPx: heightPx - (run === null ? 45 : 66),
+    layers: (leftPx, topPx) => [
+      ...(verdict === undefined
+        ? []
+        : [
+            boxLayer({
+              xPx: leftPx + badgeXPx,
+              yPx: topPx + 17,
+              widthPx: badgePx,
+              heightPx: 22,
+              color,
+              radiusPx: 4,
+            }),
+          ]),
+      textLayer(...texts.map((one) => ({ ...one, xPx: leftPx + one.xPx, yPx: topPx + one.yPx }))),
+    ],
+  };
 }
 
-const factLinePx = 19;
-
-/** Puts the main facts first and in bold. A fact that does not fit on the current line starts a new one. */
-function factLines(facts: readonly PageFact[], roomPx: number): Omit<PlacedText, 'xPx' | 'yPx'>[] {
-  return [true, false].flatMap((bold) => {
-    const style = bold ? ({ sizePx: 13, face: 'bold' } as const) : { sizePx: lineSizePx };
-    const lines: string[] = [];
-    for (const { name, text } of facts.filter(({ isMain = false }) => isMain === bold)) {
-      const joined = `${lines.at(-1)}  ·  ${name}: ${text}`;
-      const fits = lines.length > 0 && textWidth(joined, style.sizePx, style.face) <= roomPx;
-      if (fits) lines[lines.length - 1] = joined;
-      else lines.push(`${name}: ${text}`);
-    }
-    const color = bold ? inkColors.title : inkColors.text;
-    return lines.map((line) => ({ text: fitText(line, roomPx, style), sizePx: style.sizePx, color, bold }));
-  });
+/** Red is kept for failures, so that a doubt about the measurement does not look like one. */
+function warningColor(verdict: string): string {
+  return /FAILED|LOST|INVALID/.test(verdict) ? inkColors.warning : inkColors.doubt;
 }

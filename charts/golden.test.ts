@@ -1,5 +1,6 @@
 // Compares the SVG of each sample chart with its file in golden/. `UPDATE=1` rewrites those files. Look at
 // the charts before you commit them.
+
 import { readFile, writeFile } from 'node:fs/promises';
 import type { TopLevelSpec } from 'vega-lite';
 import { describe, expect, it } from 'vitest';
@@ -7,6 +8,7 @@ import { comparisonChart } from './comparison-chart.js';
 import { heatChart } from './heat-chart.js';
 import { historyChart } from './history-chart.js';
 import { latencyChart, offeredRate, throughputChart } from './operation-chart.js';
+import { overviewChart } from './overview-chart.js';
 import { percentileChart } from './percentile-chart.js';
 import { toSvg } from './render.js';
 import { runsChart } from './runs-chart.js';
@@ -78,6 +80,7 @@ const charts: Record<string, TopLevelSpec> = {
     changes: [{ at: 14, effect: 0.29, finding: 'worse' }],
   }),
   'no-samples': latencyChart({ operation: 'get', rows: [], results: null }),
+  overview: overviewChart({ ...sampleRun(), results: sampleFailover() }, new Map([['get', sampleWindows()]])),
   summary: summaryChart(sampleRun()),
   'summary-of-slow-and-fast': summaryChart({
     ...sampleRun(),

@@ -1,6 +1,8 @@
 // Turns time series into line and dot layers. It preserves gaps, downsamples long runs, and marks isolated
 // points.
+
 import type { Merged, WindowRow } from '../results/merged-windows.js';
+import type { Annotation } from '../results/schema.js';
 import { type TimeAxis, timeEncoding } from './axes.js';
 import type { ChartLayer, PositionEncoding } from './chart-layer.js';
 import { outcomeColors } from './theme.js';
@@ -9,10 +11,14 @@ import { outcomeColors } from './theme.js';
  * Returns one sample per row, placed at the middle of its window, so that a spike lines up with the fault
  * that caused it. Missing rows, as in an edited file, become a gap. A merged row gives its lowest and its
  * highest value.
+ *
+ * A line from the window before a fault would show the effect before its cause. So it stays level until each of
+ * the `onsets`, and the window that contains the onset is drawn in the part after it.
  */
 export function windowSamples<Row extends WindowRow>(
   rows: readonly Merged<Row>[],
-  valueIn: (row: Row) => number | null,
+  valueIn: (part: Row, row: Merged<Row>) => number | null,
+  onsets: readonly number[] = [],
 ): Sample[] {
   const samples: Sample[] = [];
   let endSeconds = rows[0]?.elapsedSeconds ?? 0;
@@ -21,20 +27,48 @@ export function windowSamples<Row extends WindowRow>(
     // A difference of up to a tenth of a window is a rounding error, not a gap.
     if (index > 0 && fromSeconds - endSeconds > row.windowSeconds / 10)
       samples.push({ elapsedSeconds: (endSeconds + fromSeconds) / 2, value: null });
+    const onset = onsets.find(
+      (seconds) => seconds >= Math.min(fromSeconds, endSeconds) && seconds < row.elapsedSeconds,
+    );
+    if (onset !== undefined && index > 0)
+      samples.push({ elapsedSeconds: onset, value: samples.at(-1)!.value, hasNoDot: true });
+    const spanSeconds = onset === undefined ? row.windowSeconds : row.elapsedSeconds - onset;
     const parts = row.range === undefined ? [row] : [row.range.least, row.range.most];
     for (const [part, values] of parts.entries()) {
-      const elapsedSeconds = row.elapsedSeconds - row.windowSeconds * (1 - (part + 0.5) / parts.length);
-      samples.push({ elapsedSeconds, value: valueIn(values) });
+      const elapsedSeconds = row.elapsedSeconds - spanSeconds * (1 - (part + 0.5) / parts.length);
+      samples.push({ elapsedSeconds, value: valueIn(values, row) });
     }
     endSeconds = row.elapsedSeconds;
   }
   return samples;
 }
 
+/** Returns the times at which faults and part-time groups began. */
+export function onsetsOf(annotations: readonly Annotation[] = []): number[] {
+  return annotations
+    .filter(({ kind }) => kind === 'fault' || kind === 'group')
+    .map(({ fromSeconds }) => fromSeconds)
+    .sort((a, b) => a - b);
+}
+
+export interface Line {
+  name: string;
+  color: string;
+  samples: readonly Sample[];
+}
+
+export function greatest(lines: readonly Line[]): number {
+  let top = 0;
+  for (const { samples } of lines) for (const { value } of samples) top = Math.max(top, value ?? 0);
+  return top;
+}
+
 /** A null `value` is a gap in the line. */
 export interface Sample {
   elapsedSeconds: number;
   value: number | null;
+  /** Marks a point that only shapes the line. */
+  hasNoDot?: boolean;
 }
 
 /** A point gets a dot if a line alone would not show it, or if there is room for dots. */
@@ -49,10 +83,10 @@ const dottedMax = 90;
 /** Converts samples to the points of a plot that is `widthPx` wide. */
 export function seriesPoints(series: string, samples: readonly Sample[], widthPx: number): SeriesPoint[] {
   const kept = thin(samples, Math.max(1, Math.floor(widthPx)));
-  const isRoomy = kept.length <= Math.min(dottedMax, widthPx / 6);
-  return kept.map(({ elapsedSeconds, value }, i) => {
+  const isRoomy = kept.length <= Math.min(dottedMax, widthPx / 12);
+  return kept.map(({ elapsedSeconds, value, hasNoDot }, i) => {
     const isAlone = isGap(kept[i - 1]) && isGap(kept[i + 1]);
-    return { elapsedSeconds, value, series, dot: value !== null && (isRoomy || isAlone) };
+    return { elapsedSeconds, value, series, dot: value !== null && !hasNoDot && (isRoomy || isAlone) };
   });
 }
 
@@ -145,8 +179,8 @@ const errorMarkPx = 16;
  */
 export function errorMarks(errors: readonly Sample[], time: TimeAxis, heightPx: number): ChartLayer[] {
   const columns = new Map<number, { seconds: number }>();
-  for (const { elapsedSeconds: seconds, value } of errors)
-    if (value !== null && value > 0)
+  for (const { elapsedSeconds: seconds, value, hasNoDot } of errors)
+    if (value !== null && value > 0 && !hasNoDot)
       columns.set(Math.round((seconds / time.endSeconds) * time.widthPx), { seconds });
   if (columns.size === 0) return [];
   return [

@@ -1,6 +1,8 @@
 // Draws the latency and throughput of one operation over time, with their shared frame, time axis, shaded
 // periods and violation marks.
+
 import type { TopLevelSpec } from 'vega-lite';
+import type { RunTables } from '../results/read-run.js';
 import type { Results } from '../results/schema.js';
 import type { LatencyRow, ScheduleRow, ViolationRow } from '../results/tables.js';
 import { annotationBands, annotationLabels, violationMarks, violationRules } from './annotation-layers.js';
@@ -15,13 +17,16 @@ import {
   timeEncoding,
   timeEnd,
 } from './axes.js';
-import { describeRun } from './describe-run.js';
+import { describeRun, titleOn } from './describe-run.js';
 import { type EndLabel, endLabelLayers } from './end-labels.js';
 import { eventRowLayers } from './event-row-layers.js';
 import { eventRows } from './event-rows.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
 import {
   errorMarks,
+  greatest,
+  type Line,
+  onsetsOf,
   type Sample,
   type SeriesPoint,
   seriesLayers,
@@ -36,9 +41,12 @@ import {
   outcomeColors,
   serviceColor,
 } from './theme.js';
+import { isDrawable, latencySamples } from './window-percentiles.js';
 
 export interface OperationSubject {
   operation: string;
+  /** The operation's name in results.json, if the chart shows another. */
+  recordedAs?: string;
   rows: readonly LatencyRow[];
   /**
    * True if the source file does not record failures. The chart must then not suggest that there were none.
@@ -76,8 +84,8 @@ export function operationChart(
   const rows = eventRowLayers(eventRows(subject.results), time, lane.heightPx);
   const labels = annotationLabels(annotations, time, lane.heightPx + rows.heightPx);
   const frame = {
-    title: `${subject.operation} ${what}`,
-    run: describeRun(subject.results),
+    title: titleOn(`${subject.operation} ${what}`, subject.results),
+    run: describeRun(subject.results, subject.recordedAs ?? subject.operation),
     lanesPx: labels.heightPx + rows.heightPx + lane.heightPx,
     addedPx: rows.heightPx,
   };
@@ -118,9 +126,9 @@ export function latencyChart(subject: OperationSubject): TopLevelSpec {
  * The p99 service time, which is what a tool with coordinated omission would report. Where it is below the
  * p99 response time, operations waited before they started.
  */
-const serviceSeries = { name: 'service 99', field: 'p99Us', color: serviceColor } as const;
+const serviceSeries = { name: 'service p99', field: 'p99Us', color: serviceColor } as const;
 
-function plotLatency({ rows, service }: OperationSubject, area: PlotArea): FramedPlot {
+function plotLatency({ rows, service, results }: OperationSubject, area: PlotArea): FramedPlot {
   const lines = [
     ...drawn.map((series) => ({ ...series, rows })),
     ...(service === undefined ? [] : [{ ...serviceSeries, rows: service }]),
@@ -128,7 +136,10 @@ function plotLatency({ rows, service }: OperationSubject, area: PlotArea): Frame
   const points: SeriesPoint[] = [];
   const ends: { name: string; color: string; us: number }[] = [];
   for (const { name, field, color, rows } of lines) {
-    const samples = windowSamples(rows, (row) => latencyUs(row, field));
+    const samples = latencySamples(rows, field, {
+      onsets: onsetsOf(results?.annotations),
+      floorUs: belowResolutionUs,
+    });
     points.push(...seriesPoints(name, samples, area.time.widthPx));
     const last = samples.findLast(({ value }) => value !== null)?.value;
     if (last !== undefined && last !== null) ends.push({ name, color, us: last });
@@ -139,9 +150,11 @@ function plotLatency({ rows, service }: OperationSubject, area: PlotArea): Frame
     color,
     yPx: latencyPlacePx(us, axis, area.heightPx),
   }));
+  const omitted = drawn.findLast(({ field }) => !isDrawable(rows, field));
+  const note = omitted === undefined ? '' : `; too few operations per window for ${omitted.name}`;
   const encoding = {
     x: timeEncoding(area.time),
-    y: latencyEncoding(axis, 'Latency per window (logarithmic axis)', area),
+    y: latencyEncoding(axis, `Latency per window (logarithmic axis)${note}`, area),
     color: { domain: lines.map(({ name }) => name), range: lines.map(({ color }) => color) },
   };
   return {
@@ -164,20 +177,15 @@ export function throughputChart(subject: OperationSubject): TopLevelSpec {
   return operationChart(subject, 'throughput', (area) => plotThroughput(subject, area));
 }
 
-function plotThroughput({ rows, offered, successesOnly }: OperationSubject, area: PlotArea): FramedPlot {
+function plotThroughput(
+  { rows, offered, successesOnly, results }: OperationSubject,
+  area: PlotArea,
+): FramedPlot {
   const samplesOf = (count: (row: LatencyRow) => number): Sample[] =>
-    windowSamples(rows, (row) => perSecond(count(row), row.windowSeconds));
+    windowSamples(rows, (row) => perSecond(count(row), row.windowSeconds), onsetsOf(results?.annotations));
   const errors = samplesOf((row) => row.errors);
-  const series = [
-    ...(offered === undefined ? [] : [{ name: 'offered', color: offeredColor, samples: offered }]),
-    { name: 'ok', color: outcomeColors.ok, samples: samplesOf(({ n }) => n) },
-    ...(successesOnly ? [] : [{ name: 'errors', color: outcomeColors.error, samples: errors }]),
-  ];
-  const rates = series.flatMap(({ samples }) => samples.map(({ value }) => value ?? 0));
-  const axis = countAxis(
-    rates.reduce((a, b) => Math.max(a, b), 0),
-    6,
-  );
+  const series = throughputLines({ offered, ok: samplesOf(({ n }) => n), errors });
+  const axis = countAxis(greatest(series), 6);
   const encoding = {
     x: timeEncoding(area.time),
     y: countEncoding(
@@ -203,10 +211,48 @@ function plotThroughput({ rows, offered, successesOnly }: OperationSubject, area
   };
 }
 
+/** Red marks along the axis would look like errors, so zeros get no dots, and a run without errors no line. */
+function throughputLines({
+  offered,
+  ok,
+  errors,
+}: {
+  offered: readonly Sample[] | undefined;
+  ok: Sample[];
+  errors: Sample[];
+}): Line[] {
+  const failed = errors.map((one) => (one.value === 0 ? { ...one, hasNoDot: true } : one));
+  return [
+    ...(offered === undefined ? [] : [{ name: 'offered', color: offeredColor, samples: offered }]),
+    { name: 'ok', color: outcomeColors.ok, samples: ok },
+    ...(errors.some(({ value }) => value)
+      ? [{ name: 'errors', color: outcomeColors.error, samples: failed }]
+      : []),
+  ];
+}
+
+/** Returns the throughput of all operations together. */
+export function totalThroughput({ summary, schedule, results }: RunTables): {
+  lines: Line[];
+  errors: Sample[];
+} {
+  const samplesOf = (count: 'successful' | 'failed'): Sample[] =>
+    windowSamples(summary, (row) => perSecond(row[count], row.windowSeconds), onsetsOf(results?.annotations));
+  const errors = samplesOf('failed');
+  return {
+    lines: throughputLines({
+      offered: schedule && offeredRate(schedule),
+      ok: samplesOf('successful'),
+      errors,
+    }),
+    errors,
+  };
+}
+
 function failedText(rows: readonly LatencyRow[]): string {
   const failed = rows.reduce((sum, { errors }) => sum + errors, 0);
   return failed === 0
-    ? ''
+    ? '; no errors'
     : `; red ticks mark windows with errors (${failed.toLocaleString('en-US')} in total)`;
 }
 

@@ -3,12 +3,12 @@ import { fontFiles } from './font.js';
 import { fontFamily } from './theme.js';
 
 /** Two pixels per SVG unit keep charts sharp on high-density screens. */
-const zoom = 2;
-/** Wider charts get a lower zoom: many viewers reject images over 16,384 pixels, and memory grows with the area. */
-const widthPxMax = 8192;
+const usualZoom = 2;
+/** Larger charts get a lower zoom: many viewers reject images over 16,384 pixels, and memory grows with the area. */
+export const sidePxMax = 8192;
 
 /** Converts an SVG from `toSvg` to the bytes of a PNG file. */
-export async function svgToPng(svg: string): Promise<Buffer> {
+export async function svgToPng(svg: string, zoom = usualZoom): Promise<Buffer> {
   const { Resvg } = await import('@resvg/resvg-js');
   const font = {
     loadSystemFonts: false,
@@ -16,10 +16,14 @@ export async function svgToPng(svg: string): Promise<Buffer> {
     defaultFontFamily: fontFamily,
     sansSerifFamily: fontFamily,
   };
-  return new Resvg(svg, { font, fitTo: { mode: 'zoom', value: zoomOf(svg) } }).render().asPng();
+  const { widthPx, heightPx } = svgSize(svg);
+  const value = Math.min(zoom, sidePxMax / widthPx, (2 * sidePxMax) / heightPx);
+  return new Resvg(svg, { font, fitTo: { mode: 'zoom', value } }).render().asPng();
 }
 
-function zoomOf(svg: string): number {
-  const widthPx = Number(/ width="([\d.]+)"/.exec(svg)?.[1]);
-  return Math.min(zoom, widthPxMax / widthPx);
+export function svgSize(svg: string): { widthPx: number; heightPx: number } {
+  return {
+    widthPx: Number(/ width="([\d.]+)"/.exec(svg)?.[1]),
+    heightPx: Number(/ height="([\d.]+)"/.exec(svg)?.[1]),
+  };
 }

@@ -1,12 +1,13 @@
 // Draws one operation's latency by percentile over the whole run, like an HdrHistogram plot. The axis ticks
 // (90%, 99%, 99.9% and so on) are evenly spaced, so the tail gets as much room as the middle. Response and
 // service times diverge where operations waited to start.
+
 import type { TopLevelSpec } from 'vega-lite';
 import type { Results } from '../results/schema.js';
 import type { PercentileRow } from '../results/tables.js';
 import { belowResolutionUs, latencyAxis, latencyEncoding, latencyPlacePx } from './axes.js';
 import { axisTicks, type ChartLayer, type PositionEncoding } from './chart-layer.js';
-import { describeRun } from './describe-run.js';
+import { describeRun, titleOn } from './describe-run.js';
 import { endLabelLayers } from './end-labels.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
 import { latencySeries, serviceColor } from './theme.js';
@@ -36,7 +37,11 @@ export function percentileChart({ operation, percentiles, results }: PercentileS
     { name: hasService ? 'response' : 'latency', color: latencySeries.median.color, points: of('response') },
     ...(hasService ? [{ name: 'service', color: serviceColor, points: of('service') }] : []),
   ];
-  const frame = { title: `${operation} latency by percentile`, run: describeRun(results), lanesPx: 0 };
+  const frame = {
+    title: titleOn(`${operation} latency by percentile`, results),
+    run: describeRun(results, operation),
+    lanesPx: 0,
+  };
   return framedChart(frame, (area) => plotPercentiles(curves, area));
 }
 
@@ -63,7 +68,7 @@ export function plotPercentiles(curves: readonly PercentileCurve[], area: FrameA
     data: { values },
     mark: { type: 'line', strokeWidth: 1.75 },
     encoding: {
-      x: percentileEncoding(most),
+      x: percentileEncoding(most, area.widthPx),
       y: latencyEncoding(axis, 'Latency (logarithmic axis)', area),
       color: {
         field: 'series',
@@ -80,9 +85,10 @@ export function plotPercentiles(curves: readonly PercentileCurve[], area: FrameA
 }
 
 /** Returns the percentile axis. It runs from p0 to the percentile that 1 in `most` samples exceeds. */
-function percentileEncoding(most: number): PositionEncoding {
+function percentileEncoding(most: number, widthPx: number): PositionEncoding {
   const ticks = [{ value: 1, label: '0' }];
-  for (let digits = 1; 10 ** digits <= most; digits++)
+  const stride = Math.ceil((Math.log10(most) * 60) / widthPx);
+  for (let digits = stride; 10 ** digits <= most; digits += stride)
     ticks.push({
       value: 10 ** digits,
       label: `${(100 * (1 - 10 ** -digits)).toFixed(Math.max(0, digits - 2))}%`,

@@ -2,6 +2,7 @@
 // nothing here depends on the clock, the screen or system fonts. Vega is slow to load, so it is imported with
 // the first chart.
 
+import { extname } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { TopLevelSpec } from 'vega-lite';
 import { createFolderOf } from '../platform/output-file.js';
@@ -9,6 +10,8 @@ import { RkvError } from '../platform/rkv-error.js';
 import { writeWholeFile } from '../results/write-whole-file.js';
 import { type FontFace, textWidth } from './font.js';
 import { svgToPng } from './paint.js';
+import { type Presentation, presentChart } from './present-chart.js';
+import { fontFamily } from './theme.js';
 
 /** Renders a chart to SVG. */
 export async function toSvg(spec: TopLevelSpec): Promise<string> {
@@ -24,9 +27,23 @@ export async function toSvg(spec: TopLevelSpec): Promise<string> {
   }
 }
 
-/** Renders a chart to the bytes of a PNG file. */
-export async function toPng(spec: TopLevelSpec): Promise<Buffer> {
-  return svgToPng(await toSvg(spec));
+/** Writes a chart as SVG if the path ends in `.svg`, and otherwise as PNG. Returns the path. */
+export async function saveChart(svg: string, path: string, presentation: Presentation = {}): Promise<string> {
+  const shown = presentChart(svg, presentation);
+  const extension = extname(path).toLowerCase();
+  if (extension === '.svg') {
+    // The reader may not have the bundled font. Verdana has nearly the same widths.
+    const portable = shown.replaceAll(
+      `font-family="${fontFamily}"`,
+      `font-family="${fontFamily}, Verdana, sans-serif"`,
+    );
+    await writeChart(path, Buffer.from(portable));
+    return path;
+  }
+  await writeChart(path, await svgToPng(shown, presentation.size && 1));
+  if (extension !== '.png' && extension !== '')
+    process.stderr.write(`Warning: ${path} is a PNG image, because rkv writes only .png and .svg files.\n`);
+  return path;
 }
 
 interface VegaModules {
@@ -65,10 +82,10 @@ function faceOf(item: TextItem): FontFace {
 }
 
 /** Creates the folder and replaces the file atomically. Throws a ChartError that gives the reason if that fails. */
-export async function writeChart(path: string, png: Uint8Array): Promise<void> {
+export async function writeChart(path: string, bytes: Uint8Array): Promise<void> {
   try {
     createFolderOf(path);
-    await writeWholeFile(path, png);
+    await writeWholeFile(path, bytes);
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException;
     throw new ChartError(`${path} cannot be written: ${reasons[code] ?? message}`, { cause });

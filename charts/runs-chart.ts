@@ -1,8 +1,10 @@
 // Overlays several runs, aligned at their start: total throughput, then each operation's p99 over time and
 // its percentile curve. Each run keeps one colour throughout. This chart replaces basho_bench's compare.r,
 // which handles only two runs. Use `rkv bench compare` to test whether a difference is significant.
+
 import type { TopLevelSpec } from 'vega-lite';
 import type { RunTables } from '../results/read-run.js';
+import { loadText, resultText, storeText } from '../results/text/run-subject.js';
 import {
   countAxis,
   countEncoding,
@@ -14,34 +16,30 @@ import {
   timeEnd,
 } from './axes.js';
 import { boxLayer, type ChartPanel, textLayer } from './chart-layer.js';
+import { describeRun, type RunDescription } from './describe-run.js';
 import { endLabelLayers } from './end-labels.js';
-import { fitText } from './font.js';
+import { fitName, fitText } from './font.js';
 import { header, noSamples } from './framed-chart.js';
-import { type Sample, seriesLayers, seriesPoints, windowSamples } from './line-series.js';
+import { type Line, onsetsOf, seriesLayers, seriesPoints, windowSamples } from './line-series.js';
 import { latencyUs, perSecond } from './operation-chart.js';
 import { percentilePoints, plotPercentiles } from './percentile-chart.js';
 import { ChartError } from './render.js';
-import { inkColors, runColors, theme } from './theme.js';
+import { inkColors, latencySeries, runColors, theme } from './theme.js';
+import { isDrawable } from './window-percentiles.js';
 
 export interface LabelledRun {
   label: string;
   run: RunTables;
 }
 
-interface Line {
-  name: string;
-  color: string;
-  samples: Sample[];
-}
-
 const size = {
   leftPx: 74,
   rightPx: 200,
   bottomPx: 18,
-  panelHeightPx: 210,
-  timeWidthPx: 560,
-  gapPx: 84,
-  spectrumWidthPx: 440,
+  panelHeightPx: 190,
+  timeWidthPx: 340,
+  gapPx: 76,
+  spectrumWidthPx: 270,
   panelGapPx: 34,
 } as const;
 const plotWidthPx = size.timeWidthPx + size.gapPx + size.spectrumWidthPx;
@@ -58,7 +56,7 @@ export function runsChart(runs: readonly LabelledRun[], drawn?: readonly string[
       `a chart can show at most ${runColors.length} runs, but got ${runs.length}; pass fewer runs`,
     );
   const coloured = runs.map(({ label, run }, i) => ({
-    name: fitText(label, labelWidthPx, { sizePx: 12 }),
+    name: fitName(label, labelWidthPx, { sizePx: 12 }),
     color: runColors[i]!,
     run,
   }));
@@ -66,17 +64,15 @@ export function runsChart(runs: readonly LabelledRun[], drawn?: readonly string[
   const all = [...new Set(runs.flatMap(({ run }) => run.operations.map(({ name }) => name)))];
   const names = all.filter((name) => drawn?.includes(name) ?? true);
   const which = names.length < all.length ? `, the busiest ${names.length} of ${all.length} operations` : '';
-  const head = header(
-    `${runs.length} runs compared${which}`,
-    { line: describe(runs), warning: null },
-    widthPx,
-  );
+  const head = header(`${runs.length} runs compared${which}`, describe(runs), widthPx);
   const topPx = head.heightPx + 40;
   const throughput = coloured.map(({ name, color, run }) => ({
     name,
     color,
-    samples: windowSamples(run.summary, ({ successful, windowSeconds }) =>
-      perSecond(successful, windowSeconds),
+    samples: windowSamples(
+      run.summary,
+      ({ successful, windowSeconds }) => perSecond(successful, windowSeconds),
+      onsetsOf(run.results?.annotations),
     ),
   }));
   const paper = boxLayer({
@@ -100,12 +96,16 @@ export function runsChart(runs: readonly LabelledRun[], drawn?: readonly string[
   };
 }
 
-function describe(runs: readonly LabelledRun[]): string {
-  return runs
-    .map(({ label, run: { results } }) =>
-      results === null ? label : `${label}: driver ${results.config.driver}, verdict ${results.verdict.kind}`,
-    )
-    .join('  ·  ');
+/** Gives each run a line. A load that all runs share is named once. */
+function describe(runs: readonly LabelledRun[]): RunDescription {
+  const loads = new Set(runs.map(({ run: { results } }) => (results === null ? '' : loadText(results))));
+  const stores = runs.flatMap(({ label, run: { results } }) => {
+    if (results === null) return [];
+    const { warning, approval } = describeRun(results)!;
+    const parts = [storeText(results), resultText(results.total), warning?.verdict ?? approval];
+    return `${fitName(label, labelWidthPx, { sizePx: 12 })}: ${[...parts, ...(loads.size > 1 ? [loadText(results)] : [])].join('  ·  ')}`;
+  });
+  return { stores, line: loads.size > 1 ? '' : [...loads].join(), warning: null };
 }
 
 function throughputPanel(lines: readonly Line[], endSeconds: number, before: ChartPanelLayers): ChartPanel {
@@ -134,16 +134,23 @@ function operationPanel(
   endSeconds: number,
 ): ChartPanel {
   const time: TimeAxis = { endSeconds, widthPx: size.timeWidthPx, hasTitle: true };
+  const tables = runs.flatMap(({ run }) => run.operations.filter(({ name }) => name === operation));
+  const { p99, p95, median } = latencySeries;
+  const tail = [p99, p95].find(({ field }) => tables.every(({ rows }) => isDrawable(rows, field))) ?? median;
   const lines = runs.flatMap(({ name, color, run }): Line[] => {
     const rows = run.operations.find((one) => one.name === operation)?.rows;
     if (rows === undefined) return [];
-    const samples = windowSamples(rows, (row) => latencyUs(row, 'p99Us'));
+    const samples = windowSamples(
+      rows,
+      (row) => latencyUs(row, tail.field),
+      onsetsOf(run.results?.annotations),
+    );
     return [{ name, color, samples }];
   });
   const points = pointsOf(lines, time);
   const axis = latencyAxis(points.flatMap(({ value }) => (value === null ? [] : [value])));
   const titles = { axisTitleXPx: 18 - size.leftPx, axisTitleYPx: -14 };
-  const y = latencyEncoding(axis, '99th percentile of each window (logarithmic axis)', titles);
+  const y = latencyEncoding(axis, `${tail.name} of each window (logarithmic axis)`, titles);
   const place = (us: number): number => latencyPlacePx(us, axis, size.panelHeightPx);
   const spectrum = plotPercentiles(
     runs.map(({ name, color, run }) => ({

@@ -1,8 +1,11 @@
 // Draws the result of a search: latency against offered rate, the SLO limits, and the confidence interval of
 // the capacity. A trial is a filled point if it met the SLO, a hollow point if it did not, and a cross if it
 // was discarded.
+
 import type { TopLevelSpec } from 'vega-lite';
 import type { SearchRecord, TrialRecord } from '../results/findings.js';
+import type { Results } from '../results/schema.js';
+import { loadText, storeText } from '../results/text/run-subject.js';
 import { belowResolutionUs, type LatencyAxis, latencyAxis, latencyEncoding, latencyPlacePx } from './axes.js';
 import { axisTicks, type ChartLayer, type PositionEncoding, textLayer } from './chart-layer.js';
 import { conclusionWarning } from './describe-run.js';
@@ -24,20 +27,32 @@ const crossShape = 'M-1,-1L1,1M1,-1L-1,1';
 /** The colours for additional SLO metrics. p50 and p99 are always drawn, and have their own colours. */
 const levelColors = [latencySeries.p999.color, latencySeries.p95.color, latencySeries.max.color];
 
-export function searchChart(search: SearchRecord): TopLevelSpec {
+/** `trial` is the run of any trial, which names the store and the load. */
+export function searchChart(search: SearchRecord, trial?: Results): TopLevelSpec {
   const frame = {
-    title: 'Latency against offered rate',
-    run: { line: describe(search), warning: conclusionWarning(search.conclusion) },
+    title: answerOf(search, trial === undefined ? 'The store' : storeText(trial)),
+    run: {
+      line: describe(search, trial),
+      approval: search.conclusion && 'PASSED',
+      warning: conclusionWarning(search.conclusion),
+    },
     lanesPx: search.capacity === undefined ? 0 : lanePx,
     rightPx: 150,
   };
   return framedChart(frame, (area) => plot(search, area));
 }
 
-function describe({ slo, trials, end, capacity, confidence }: SearchRecord): string {
-  const parts = [`SLO ${slo.join(' and ')}`, trials.length === 1 ? '1 trial' : `${trials.length} trials`];
-  if (end?.holds !== undefined) parts.push(`highest passing rate: ${rateOf(end.holds)}`);
-  else if (end !== undefined) parts.push('no passing rate was found');
+function answerOf({ slo, end }: SearchRecord, store: string): string {
+  const goal = slo.join(' and ');
+  if (end === undefined) return `${store}: unfinished search for ${goal}`;
+  if (end.holds === undefined) return `${store}: no rate was found that meets ${goal}`;
+  return `${store} met ${goal} at ${rateOf(end.holds)}`;
+}
+
+function describe({ trials, end, capacity, confidence }: SearchRecord, trial: Results | undefined): string {
+  const parts = trial === undefined ? [] : [loadText(trial, { hasPace: false })];
+  parts.push(trials.length === 1 ? '1 trial' : `${trials.length} trials`);
+  if (end?.holds !== undefined && end.fails === undefined) parts.push('its limit was not found');
   if (capacity !== undefined) {
     const { low, high } = capacity.interval;
     parts.push(

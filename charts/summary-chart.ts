@@ -1,10 +1,11 @@
 // Draws all operations in the five panels of basho_bench's summary.r: total throughput; mean, median and p95;
 // p99; p99.9; and maximum. Each operation has a column. Latency axes are linear from zero, unlike those of
 // the single-operation charts.
+
 import type { TopLevelSpec } from 'vega-lite';
 import type { OperationTable, RunTables } from '../results/read-run.js';
 import type { Annotation } from '../results/schema.js';
-import type { LatencyRow, ViolationRow } from '../results/tables.js';
+import type { ViolationRow } from '../results/tables.js';
 import { annotationBands, annotationLabels, violationMarks, violationRules } from './annotation-layers.js';
 import { type CountAxis, countAxis, formatLatency, type TimeAxis, timeEncoding, timeEnd } from './axes.js';
 import {
@@ -15,15 +16,16 @@ import {
   type PositionEncoding,
   textLayer,
 } from './chart-layer.js';
-import { describeRun } from './describe-run.js';
+import { describeRun, titleOn } from './describe-run.js';
 import { endLabelLayers } from './end-labels.js';
 import { eventRowLayers } from './event-row-layers.js';
 import { eventRows } from './event-rows.js';
-import { fitText, textWidth } from './font.js';
+import { fitName, textWidth } from './font.js';
 import { header, noSamples } from './framed-chart.js';
-import { errorMarks, type Sample, seriesLayers, seriesPoints, windowSamples } from './line-series.js';
-import { offeredRate, perSecond } from './operation-chart.js';
-import { inkColors, type LatencySeries, latencySeries, offeredColor, outcomeColors, theme } from './theme.js';
+import { errorMarks, greatest, type Line, onsetsOf, seriesLayers, seriesPoints } from './line-series.js';
+import { totalThroughput } from './operation-chart.js';
+import { inkColors, type LatencySeries, latencySeries, theme } from './theme.js';
+import { latencySamples } from './window-percentiles.js';
 
 const { median, mean, p95, p99, p999, max } = latencySeries;
 
@@ -44,7 +46,7 @@ export function summaryChart(run: RunTables): TopLevelSpec {
   const all = run.results?.config.operations.length ?? 0;
   const drawn = run.operations.length;
   const which = drawn > 0 && drawn < all ? `the busiest ${drawn} of ${all} operations` : 'all operations';
-  const head = header(`Summary of ${which}`, describeRun(run.results), layout.widthPx);
+  const head = header(titleOn(`Summary of ${which}`, run.results), describeRun(run.results), layout.widthPx);
   const time = { endSeconds, widthPx: layout.plotWidthPx, hasTitle: false };
   const lane = violationMarks(violations, time, run.results);
   const rows = eventRowLayers(eventRows(run.results), time, lane.heightPx);
@@ -78,7 +80,7 @@ export function summaryChart(run: RunTables): TopLevelSpec {
           ...head.layers(-summarySize.leftPx, -topPx),
         ],
       }),
-      ...latencyPanels.map((panel, i) =>
+      ...latencyPanels.flatMap((panel, i) =>
         latencyPanel(run.operations, { ...panel, isLast: i === latencyPanels.length - 1 }, around),
       ),
     ],
@@ -95,11 +97,12 @@ interface SummaryLayout {
   widthPx: number;
   /** The width from the first column of a panel to the last. */
   plotWidthPx: number;
+  columns: number;
   columnWidthPx: number;
 }
 
 const summarySize = {
-  panelHeightPx: 190,
+  panelHeightPx: 140,
   /** The gap between columns holds the tick labels of the next column. */
   columnGapPx: 66,
   /** The gap between a time axis and the title of the next panel. */
@@ -115,13 +118,13 @@ const summarySize = {
   columnTitleYPx: -14,
 } as const;
 
-const widthPxMin = 1280;
+const widthPxMin = 960;
 /** A narrower column would be unreadable. */
-const columnWidthPxMin = 180;
+const columnWidthPxMin = 150;
 
-/** The image is 1,280 pixels wide for up to four operations, and grows by 246 for each additional one. */
+/** A panel has up to three rows of four operations. The image grows wider only if there are more. */
 function summaryLayout(operationCount: number): SummaryLayout {
-  const columns = Math.max(1, operationCount);
+  const columns = Math.ceil(operationCount / Math.min(3, Math.ceil(operationCount / 4))) || 1;
   const gapsPx = (columns - 1) * summarySize.columnGapPx;
   const plotWidthPx = Math.max(
     widthPxMin - summarySize.leftPx - summarySize.rightPx,
@@ -130,6 +133,7 @@ function summaryLayout(operationCount: number): SummaryLayout {
   return {
     widthPx: plotWidthPx + summarySize.leftPx + summarySize.rightPx,
     plotWidthPx,
+    columns,
     columnWidthPx: (plotWidthPx - gapsPx) / columns,
   };
 }
@@ -141,12 +145,6 @@ interface PanelContext {
   violations: readonly ViolationRow[];
 }
 
-interface Line {
-  name: string;
-  color: string;
-  samples: Sample[];
-}
-
 const ticksPerPanel = 4;
 
 /** `before` is drawn below all other layers, and `after` on top of them. */
@@ -156,19 +154,7 @@ function throughputPanel(
   surround: { titleYPx: number; before: ChartLayer[]; after: ChartLayer[] },
 ): ChartPanel {
   const time: TimeAxis = { endSeconds, widthPx: layout.plotWidthPx, hasTitle: false };
-  const offered: Line[] =
-    run.schedule === undefined
-      ? []
-      : [{ name: 'offered', color: offeredColor, samples: offeredRate(run.schedule) }];
-  const achieved: Line[] = [
-    { name: 'ok', color: outcomeColors.ok, of: 'successful' as const },
-    { name: 'error', color: outcomeColors.error, of: 'failed' as const },
-  ].map(({ name, color, of }) => ({
-    name,
-    color,
-    samples: windowSamples(run.summary, (row) => perSecond(row[of], row.windowSeconds)),
-  }));
-  const lines = [...offered, ...achieved];
+  const { lines, errors } = totalThroughput(run);
   const axis = countAxis(greatest(lines), ticksPerPanel);
   return {
     width: time.widthPx,
@@ -178,7 +164,7 @@ function throughputPanel(
       ...annotationBands(annotations, time),
       ...violationRules(violations, time),
       ...plotLayers(lines, time, valueEncoding(axis)),
-      ...errorMarks(achieved[1]!.samples, time, summarySize.panelHeightPx),
+      ...errorMarks(errors, time, summarySize.panelHeightPx),
       ...namesOf(lines, axis, time.widthPx),
       ...panelTitle('Throughput', 'operations per second', surround.titleYPx),
       ...surround.after,
@@ -204,39 +190,56 @@ function latencyPanel(
   operations: readonly OperationTable[],
   panel: LatencyPanel,
   { layout, endSeconds, annotations, violations }: PanelContext,
-): ChartPanel {
+): ChartPanel[] {
   const time: TimeAxis = { endSeconds, widthPx: layout.columnWidthPx, hasTitle: panel.isLast };
-  const columns = operations.map(({ name, rows }) => ({ name, lines: linesOf(rows, panel.series) }));
+  const options = { onsets: onsetsOf(annotations), floorUs: 0 };
   // A run without operations still gets all five panels.
-  if (columns.length === 0) columns.push({ name: '', lines: linesOf([], panel.series) });
+  const columns = (operations.length === 0 ? [{ name: '', rows: [] }] : operations).map(({ name, rows }) => ({
+    name,
+    lines: panel.series.map((series) => ({
+      ...series,
+      samples: latencySamples(rows, series.field, options),
+    })),
+    emptyText: rows.some(({ n }) => n > 0) ? 'too few samples' : undefined,
+  }));
+  if (
+    columns.every(({ lines, emptyText }) => emptyText && lines.every(({ samples }) => samples.length === 0))
+  )
+    return [
+      {
+        width: layout.plotWidthPx,
+        height: 1,
+        layer: panelTitle(panel.title, 'too few operations per window', 0),
+      },
+    ];
   const tops = columns.map(({ lines }) => greatest(lines));
   const isShared = Math.max(...tops) <= sharedAxisMax * Math.min(...tops.filter((top) => top > 0));
   const axes = tops.map((top) => latencyScale(isShared ? Math.max(...tops) : top));
   const unit = isShared ? '' : 'each operation has its own axis';
-  return {
+  const plots = columns.map(({ name, lines, emptyText }, i) => ({
+    width: time.widthPx,
+    height: summarySize.panelHeightPx,
+    layer: [
+      ...annotationBands(annotations, time),
+      ...violationRules(violations, time),
+      ...plotLayers(
+        lines,
+        time,
+        valueEncoding(
+          emptyText && tops[i] === 0 ? { ...axes[i]!, ticks: axes[i]!.ticks.slice(0, 1) } : axes[i]!,
+        ),
+        emptyText,
+      ),
+      ...columnTitle(name, time.widthPx + summarySize.columnGapPx / 2),
+      ...(i === 0 ? panelTitle(panel.title, unit, summarySize.panelTitleYPx) : []),
+      ...(i === layout.columns - 1 ? namesOf(lines, axes[i]!, time.widthPx) : []),
+    ],
+  }));
+  return Array.from({ length: Math.ceil(plots.length / layout.columns) }, (_, row) => ({
     spacing: summarySize.columnGapPx,
     bounds: 'flush',
     resolve: { scale: { color: 'independent' } },
-    hconcat: columns.map(({ name, lines }, i) => ({
-      width: time.widthPx,
-      height: summarySize.panelHeightPx,
-      layer: [
-        ...annotationBands(annotations, time),
-        ...violationRules(violations, time),
-        ...plotLayers(lines, time, valueEncoding(axes[i]!)),
-        ...columnTitle(name, time.widthPx),
-        ...(i === 0 ? panelTitle(panel.title, unit, summarySize.panelTitleYPx) : []),
-        ...(i === columns.length - 1 ? namesOf(lines, axes[i]!, time.widthPx) : []),
-      ],
-    })),
-  };
-}
-
-function linesOf(rows: readonly LatencyRow[], series: readonly LatencySeries[]): Line[] {
-  return series.map(({ name, color, field }) => ({
-    name,
-    color,
-    samples: windowSamples(rows, (row) => (row.n > 0 ? row[field] : null)),
+    hconcat: plots.slice(row * layout.columns, (row + 1) * layout.columns),
   }));
 }
 
@@ -251,18 +254,17 @@ function latencyScale(greatestUs: number): CountAxis {
   return { ...axis, ticks };
 }
 
-function greatest(lines: readonly Line[]): number {
-  let top = 0;
-  for (const { samples } of lines) for (const { value } of samples) top = Math.max(top, value ?? 0);
-  return top;
-}
-
-function plotLayers(lines: readonly Line[], time: TimeAxis, y: PositionEncoding): ChartLayer[] {
+function plotLayers(
+  lines: readonly Line[],
+  time: TimeAxis,
+  y: PositionEncoding,
+  emptyText?: string,
+): ChartLayer[] {
   const points = lines.flatMap(({ name, samples }) => seriesPoints(name, samples, time.widthPx));
   const color = { domain: lines.map((line) => line.name), range: lines.map((line) => line.color) };
   const layers = seriesLayers(points, { x: timeEncoding(time), y, color });
   const isEmpty = points.every(({ value }) => value === null);
-  return isEmpty ? [...layers, noSamples(time.widthPx, summarySize.panelHeightPx)] : layers;
+  return isEmpty ? [...layers, noSamples(time.widthPx, summarySize.panelHeightPx, emptyText)] : layers;
 }
 
 /**
@@ -303,7 +305,7 @@ function panelTitle(text: string, unit: string, yPx: number): ChartLayer[] {
 
 function columnTitle(name: string, widthPx: number): ChartLayer[] {
   const style = { sizePx: 12, face: 'bold' } as const;
-  const text = fitText(name, widthPx, style);
+  const text = fitName(name, widthPx, style);
   if (text === '') return [];
   const yPx = summarySize.columnTitleYPx;
   return [textLayer({ text, xPx: 0, yPx, sizePx: style.sizePx, color: inkColors.text, bold: true })];

@@ -18,11 +18,11 @@ export interface LatencySeries {
 
 /** The series are ordered from the lowest to the highest latency. */
 export const latencySeries = {
-  median: { name: 'median', field: 'medianUs', color: '#0072b2' },
+  median: { name: 'p50', field: 'medianUs', color: '#0072b2' },
   mean: { name: 'mean', field: 'meanUs', color: '#8e82ff' },
-  p95: { name: '95th', field: 'p95Us', color: '#00a958' },
-  p99: { name: '99th', field: 'p99Us', color: '#bd8900' },
-  p999: { name: '99.9th', field: 'p999Us', color: '#b13400' },
+  p95: { name: 'p95', field: 'p95Us', color: '#00a958' },
+  p99: { name: 'p99', field: 'p99Us', color: '#bd8900' },
+  p999: { name: 'p99.9', field: 'p999Us', color: '#b13400' },
   max: { name: 'max', field: 'maxUs', color: '#ab4a7e' },
 } as const satisfies Record<string, LatencySeries>;
 
@@ -76,6 +76,7 @@ export const inkColors = {
   grid: '#e2e5ea',
   minorGrid: '#f1f3f5',
   warning: '#b91c1c',
+  doubt: '#9a5b00',
   paper: '#ffffff',
 } as const;
 
@@ -84,7 +85,7 @@ export const chartSize = {
   widthPx: 900,
   heightPx: 500,
   leftPx: 74,
-  rightPx: 92,
+  rightPx: 106,
   bottomPx: 54,
 } as const;
 

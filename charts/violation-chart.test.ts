@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Annotation, Proof } from '../results/schema.js';
 import { toSvg } from './render.js';
-import { sampleFailover } from './testing/samples.js';
+import { sampleFailover, sampleResults } from './testing/samples.js';
 import { violationChart } from './violation-chart.js';
 
 const proof: Proof = {
@@ -45,12 +45,15 @@ const fault = (label: string, fromSeconds: number): Annotation => ({
 
 test('shows the sentence, a lane per client, short operations, and only the faults in between', async () => {
   const svg = await toSvg(
-    violationChart(proof, { annotations: [fault('kill node2', 4), fault('pause node1', 20)] }),
+    violationChart(proof, {
+      ...sampleResults(),
+      annotations: [fault('kill node2', 4), fault('pause node1', 20)],
+    }),
   );
   const texts = [...svg.matchAll(/>([^<]+)<\/text>/g)].map(([, text]) => text);
   expect(texts).toEqual(
     expect.arrayContaining([
-      'Violation: lost-write on key &lt;b&gt;',
+      'Violation on a cluster of three nodes: lost-write of key &lt;b&gt;',
       'The final read returned nothing at 9.00 s, 7.0 s after v1.1 was acknowledged.',
       'client 1',
       'client 2',

@@ -1,9 +1,11 @@
 // Draws the operations that prove a consistency violation: one row per client, and a bar from each call to
 // its return. Operations take microseconds but can be seconds apart, so the axis spaces events evenly instead
 // of to scale. The proof depends only on the order of the events, which is preserved.
+
 import type { TopLevelSpec } from 'vega-lite';
 import type { Annotation, Proof, Results } from '../results/schema.js';
 import { boxLayer, type ChartLayer, type PlacedText, textLayer } from './chart-layer.js';
+import { describeRun, titleOn } from './describe-run.js';
 import { fitText, wrapText } from './font.js';
 import { framedChart } from './framed-chart.js';
 import { annotationColors, chartSize, inkColors, latencySeries } from './theme.js';
@@ -27,7 +29,7 @@ const valueLegends: readonly [RegExp, string][] = [
   [/\bcrc-/, 'crc- names a foreign value.'],
 ];
 /** The height of the header and of the margins that `framedChart` adds. */
-const framePx = 78 + chartSize.bottomPx;
+const framePx = 100 + chartSize.bottomPx;
 const faultFill = '#fae9de';
 const barColors = {
   read: inkColors.quiet,
@@ -51,7 +53,7 @@ interface EventAxis {
   xPx(seconds: number): number;
 }
 
-export function violationChart(proof: Proof, run: Pick<Results, 'annotations' | 'topology'>): TopLevelSpec {
+export function violationChart(proof: Proof, run: Results): TopLevelSpec {
   const { kind, key, operations } = proof;
   const clients = [...new Set(operations.map(({ client }) => client))];
   const times = operations.flatMap(({ callSeconds, returnSeconds }) => [
@@ -65,7 +67,14 @@ export function violationChart(proof: Proof, run: Pick<Results, 'annotations' | 
   const sentence = `${proof.sentence.charAt(0).toUpperCase()}${proof.sentence.slice(1)}.`;
   const lines = wrapText(sentence, chartSize.widthPx - 36, 2, { sizePx: 14 });
   const lanesPx = (lines.length - 1) * linePx + faults.length * faultLabelPx;
-  const frame = { title: `Violation: ${kind} on key ${key}`, run: null, leftPx, rightPx, lanesPx };
+  const { line, warning } = describeRun(run)!;
+  const frame = {
+    title: `${titleOn('Violation', run)}: ${kind} of key ${key}`,
+    run: { line, warning: warning && { ...warning, reasons: '' } },
+    leftPx,
+    rightPx,
+    lanesPx,
+  };
   return framedChart(
     { ...frame, heightPx: framePx + lanesPx + clients.length * lanePx + legendPx },
     (area) => {

@@ -1,4 +1,4 @@
-// Defines the parts of comparison.json and search.json that charts read, and formats relative changes for all
+// Defines the parts of comparison.json and search.json that charts and pages read, and formats relative changes for all
 // reports.
 import * as z from 'zod';
 import { conclusionSchema, outcomeSchema } from './checks.js';
@@ -8,38 +8,55 @@ import { profileSchema } from './profile.js';
 /** JSON has no infinity, so null stands for an unbounded value. */
 const unboundedNumber = z.number().nullable();
 
+export const comparisonFileName = 'comparison.json';
+
+const sideSchema = z.object({
+  label: z.string(),
+  runs: z.number().int(),
+  /** The store with its version, and the load, as text. */
+  store: z.string().optional(),
+  load: z.string().optional(),
+});
+const sentences = z.array(z.string()).readonly().optional();
+
 export const comparisonReportSchema = z.object({
-  profiles: z.array(profileSchema).optional(),
+  profiles: z.array(profileSchema).readonly().optional(),
+  startedAt: z.string().optional(),
   design: z.enum(['pairs', 'groups', 'single']),
   /** Set if the runs of each pair took turns in slices. */
-  slices: z.object({ sliceMs: z.number() }).optional(),
+  slices: z.object({ sliceMs: z.number(), seconds: z.number().optional() }).optional(),
   confidence: z.number(),
-  baseline: z.object({ label: z.string(), runs: z.number().int() }),
-  sides: z.array(
-    z.object({
-      label: z.string(),
-      runs: z.number().int(),
-      /** The number of runs needed to detect a difference. It is set only if there were too few runs. */
-      runsNeeded: z.number().nullable().optional(),
-      metrics: z.array(
-        z.object({
-          metric: z.string(),
-          /** `a` is the baseline's value, and `b` is this side's. */
-          a: z.number(),
-          b: z.number(),
-          /** (b - a) / a, or null for a rise from zero. */
-          effect: unboundedNumber,
-          interval: z.object({ low: unboundedNumber, high: unboundedNumber }),
-          finding: z.enum(['better', 'worse', 'no difference seen', 'unknown']),
-          outcome: outcomeSchema.optional(),
-          /** False if the metric is only reported. */
-          isGated: z.boolean().optional(),
-        }),
-      ),
-    }),
-  ),
+  baseline: sideSchema,
+  sides: z
+    .array(
+      sideSchema.extend({
+        loadDifferences: sentences,
+        /** The number of runs needed to detect a difference. It is set only if there were too few runs. */
+        runsNeeded: z.number().nullable().optional(),
+        metrics: z
+          .array(
+            z.object({
+              metric: z.string(),
+              /** `a` is the baseline's value, and `b` is this side's. */
+              a: z.number(),
+              b: z.number(),
+              /** (b - a) / a, or null for a rise from zero. */
+              effect: unboundedNumber,
+              interval: z.object({ low: unboundedNumber, high: unboundedNumber }),
+              finding: z.enum(['better', 'worse', 'no difference seen', 'unknown']),
+              outcome: outcomeSchema.optional(),
+              /** False if the metric is only reported. */
+              isGated: z.boolean().optional(),
+            }),
+          )
+          .readonly(),
+      }),
+    )
+    .readonly(),
+  cautions: sentences,
+  notes: sentences,
   /** The typical relative difference between two runs of the baseline. */
-  noise: z.array(z.object({ metric: z.string(), typical: z.number() })),
+  noise: z.array(z.object({ metric: z.string(), typical: z.number() })).readonly(),
   /** Version 0.1 wrote neither a tolerance nor a conclusion. */
   tolerance: z.number().nullable().optional(),
   conclusion: conclusionSchema.optional(),

@@ -1,15 +1,11 @@
 // Compares stored runs with the engine of `rkv bench compare`, and formats the result for the page's table.
+import { levelText, rowText } from '../../charts/describe-comparison.js';
 import { type ComparedValue, type PageComparison, toneOf } from '../../charts/page/page-run.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import { formatChangeInterval } from '../../results/findings.js';
 import { compareFolders } from '../experiments/compare/compare-folders.js';
 import type { MetricComparison, SideComparison } from '../experiments/compare/comparison.js';
-import {
-  comparisonRow,
-  levelText,
-  methodNotes,
-  unmetChecks,
-} from '../experiments/compare/comparison-text.js';
+import { methodNotes, unmetChecks } from '../experiments/compare/comparison-text.js';
 import { type Metric, parseMetric } from '../statistics/index.js';
 
 const headings = { rate: 'Throughput', p50: 'p50', p99: 'p99', errors: 'Errors' };
@@ -86,12 +82,12 @@ function namer(runs: readonly ListedRun[], labels: readonly string[]): (text: st
 }
 
 function baselineValue(one: MetricComparison, side: SideComparison): ComparedValue {
-  const [, text = ''] = comparisonRow(one, side);
+  const { a: text } = rowText(one, side, null);
   return { value: one.a, text };
 }
 
 function sideValue(one: MetricComparison, side: SideComparison): ComparedValue {
-  const [, , text = '', change = ''] = comparisonRow(one, side);
+  const { b: text, change } = rowText(one, side, null);
   if (one.a === 0 && one.b === 0) return { value: 0, text };
   const interval = formatChangeInterval(one.interval);
   return { value: one.b, text, change, ...(interval !== undefined && { interval }) };

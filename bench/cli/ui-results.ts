@@ -1,31 +1,22 @@
-// The runs and sweeps that `rkv ui` serves. The folder is read again for each listing, so that new results appear.
+// The runs and series that `rkv ui` serves. The folder is read again for each listing, so that new results appear.
 // An ID is a path relative to the folder, but it is only ever looked up among the results that were found, so a
 // request cannot name any other path.
-import { existsSync } from 'node:fs';
+
 import { readdir } from 'node:fs/promises';
-import { basename, join, relative, resolve } from 'node:path';
-import {
-  type PageComparison,
-  type PageRun,
-  type RunEntry,
-  type SweepEntry,
-  toneOf,
-} from '../../charts/page/page-run.js';
+import { basename, join, relative, resolve, sep } from 'node:path';
+import type { PageComparison, PageRun, RunEntry, SeriesEntry } from '../../charts/page/page-run.js';
 import { loadText } from '../../charts/stored-page-run.js';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
-import { readJson } from '../../results/read-run.js';
-import { plannedRuns, type Sweep, sweepFileName, sweepSchema } from '../../results/sweep.js';
-import { cellName, sweepTitle } from '../../results/sweep-text.js';
 import { readRuns, type StoredRun } from '../experiments/stored-runs.js';
 import type { StoredRuns } from '../report/live/page-server.js';
 import { readPageRun, summaryOf } from '../report/live/stored-run.js';
 import { type ListedRun, pageComparison } from './ui-comparison.js';
+import { isSeries, readSeries } from './ui-series.js';
 
 export class ResultsFolder implements StoredRuns {
   readonly #base: string;
   /**
-   * The runs that have been listed so far. A run in a sweep is named after its store and its parameter
-   * values.
+   * The runs that have been listed so far. A run in a series is named after its place in it.
    */
   readonly #runs = new Map<string, ListedRun>();
 
@@ -33,43 +24,36 @@ export class ResultsFolder implements StoredRuns {
     this.#base = base;
   }
 
-  /** Returns a message for each run or sweep that cannot be read. */
+  /** Returns a message for each run or series that cannot be read. */
   async damaged(): Promise<string[]> {
-    const [runs, sweeps] = await Promise.all([readRuns(this.#base, { nested: true }), this.#readSweeps()]);
-    return [...runs.damaged, ...sweeps.damaged];
+    const [runs, series] = await Promise.all([readRuns(this.#base, { nested: true }), this.#readEntries()]);
+    return [...runs.damaged, ...series.damaged];
   }
 
-  async list(sweepId?: string): Promise<RunEntry[]> {
-    if (sweepId === undefined) {
+  async list(seriesId?: string): Promise<RunEntry[]> {
+    if (seriesId === undefined) {
       const { runs } = await readRuns(this.#base, { nested: true });
-      return runs.map((run) => this.#entryOf(run, run.results.run.name));
+      // The runs of a series that cannot be read stay in the list, because nothing else leads to them.
+      const folders = await this.#seriesFolders();
+      const folded = (await this.series()).map(({ id }) => resolve(folders.get(id) ?? id) + sep);
+      return runs
+        .filter(({ folder }) => !folded.some((prefix) => resolve(folder).startsWith(prefix)))
+        .map((run) => this.#entryOf(run, run.results.run.name));
     }
-    const folder = (await this.#sweepFolders()).get(sweepId);
-    if (folder === undefined) throw new RkvError(`there is no sweep ${sweepId} in ${this.#base}`);
-    const sweep = await readSweep(folder);
-    const names = new Map(
-      sweep.runs.map((run) => [
-        join(folder, run.folder ?? ''),
-        `${cellName(sweep, run)}, repeat ${run.repeat}`,
-      ]),
-    );
-    const below = join(folder, 'runs');
-    const runs = existsSync(below) ? (await readRuns(below, { nested: true })).runs : [];
-    // Runs that `--resume` discarded are still on disk, but are not part of the sweep.
-    return runs
-      .filter((run) => names.has(run.folder))
-      .map((run) => this.#entryOf(run, names.get(run.folder)));
+    const folder = (await this.#seriesFolders()).get(seriesId);
+    if (folder === undefined)
+      throw new RkvError(`there is no sweep or comparison ${seriesId} in ${this.#base}`);
+    return (await (await readSeries(folder)).runs()).map((run) => this.#entryOf(run, run.name));
   }
 
-  async sweeps(): Promise<SweepEntry[]> {
-    return (await this.#readSweeps()).entries;
+  async series(): Promise<SeriesEntry[]> {
+    return (await this.#readEntries()).entries;
   }
 
-  async sweepReport(id: string): Promise<string | undefined> {
-    const folder = (await this.#sweepFolders()).get(id);
+  async seriesReport(id: string): Promise<string | undefined> {
+    const folder = (await this.#seriesFolders()).get(id);
     if (folder === undefined) return undefined;
-    const { sweepReportOf } = await import('../../charts/sweep/draw-sweep.js');
-    return sweepReportOf(await readSweep(folder));
+    return (await readSeries(folder)).report();
   }
 
   async read(id: string): Promise<PageRun> {
@@ -85,7 +69,7 @@ export class ResultsFolder implements StoredRuns {
   }
 
   async folderOf(id: string): Promise<string | undefined> {
-    return (await this.#sweepFolders()).get(id) ?? (await this.#findRun(id))?.folder;
+    return (await this.#seriesFolders()).get(id) ?? (await this.#findRun(id))?.folder;
   }
 
   /**
@@ -95,8 +79,8 @@ export class ResultsFolder implements StoredRuns {
   async #findRun(id: string): Promise<ListedRun | undefined> {
     if (!this.#runs.has(id)) await this.list();
     if (!this.#runs.has(id))
-      for (const [sweepId, folder] of await this.#sweepFolders())
-        if (!relative(folder, join(this.#base, id)).startsWith('..')) await this.list(sweepId);
+      for (const [seriesId, folder] of await this.#seriesFolders())
+        if (!relative(folder, join(this.#base, id)).startsWith('..')) await this.list(seriesId);
     return this.#runs.get(id);
   }
 
@@ -126,43 +110,23 @@ export class ResultsFolder implements StoredRuns {
     };
   }
 
-  /** Maps IDs to folders. The base folder may be a sweep itself. Symbolic links such as `current` are skipped. */
-  async #sweepFolders(): Promise<Map<string, string>> {
+  /** Maps IDs to folders. The base folder may be a series itself. Symbolic links such as `current` are skipped. */
+  async #seriesFolders(): Promise<Map<string, string>> {
     const entries = await readdir(this.#base, { withFileTypes: true });
     const below = entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(this.#base, name));
-    const folders = [this.#base, ...below].filter((folder) => existsSync(join(folder, sweepFileName)));
+    const folders = [this.#base, ...below].filter(isSeries);
     return new Map(folders.map((folder) => [this.#idOf(folder), folder]));
   }
 
-  async #readSweeps(): Promise<{ entries: SweepEntry[]; damaged: string[] }> {
-    const entries: SweepEntry[] = [];
+  async #readEntries(): Promise<{ entries: SeriesEntry[]; damaged: string[] }> {
+    const entries: SeriesEntry[] = [];
     const damaged: string[] = [];
-    for (const [id, folder] of await this.#sweepFolders())
+    for (const [id, folder] of await this.#seriesFolders())
       try {
-        entries.push(sweepEntry(id, await readSweep(folder)));
+        entries.push({ id, ...(await readSeries(folder)).entry });
       } catch (error) {
         damaged.push(reasonOf(error));
       }
     return { entries: entries.sort((a, b) => b.startedAt.localeCompare(a.startedAt)), damaged };
   }
-}
-
-function readSweep(folder: string): Promise<Sweep> {
-  return readJson(join(folder, sweepFileName), sweepSchema);
-}
-
-function sweepEntry(id: string, sweep: Sweep): SweepEntry {
-  const { startedAt, load, answer, cautions, runs, conclusion } = sweep;
-  return {
-    id,
-    title: sweepTitle(sweep),
-    startedAt,
-    load,
-    answer: answer[0] ?? '',
-    cautions,
-    runs: runs.length,
-    plannedRuns: plannedRuns(sweep),
-    headline: conclusion.headline,
-    tone: toneOf(conclusion),
-  };
 }

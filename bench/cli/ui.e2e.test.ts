@@ -1,6 +1,8 @@
 // The page of stored runs in a real browser.
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
 import { callRkv } from '../testing/call-rkv.js';
@@ -162,6 +164,56 @@ test.skipIf(!hasBrowser)(
       });
       ui.child.kill('SIGINT');
       expect((await ui.ended).stderr).toMatch(/Skipped: .*broken.sweep\.json/);
+    });
+  },
+);
+
+test.skipIf(!hasBrowser)(
+  'a comparison has a report that works offline, and is one entry in rkv ui',
+  async () => {
+    await withFolder(async (folder) => {
+      for (const [side, reply] of [
+        ['old', "{ kind: 'ok' }"],
+        ['new', "{ kind: 'failed', code: 'busy' }"],
+      ]) {
+        await writeFile(
+          join(folder, `${side}.mjs`),
+          `export default { name: '<b>kv', open: () => ({ run: () => (${reply}) }) };`,
+        );
+        await writeFile(join(folder, `${side}.yaml`), `driver: ${join(folder, `${side}.mjs`)}`);
+      }
+      const load = '--operations put=1 --max-operations 200 --pairs 2 --noise-pairs 0 --markdown'.split(' ');
+      const { code, stdout, stderr } = await callRkv(
+        ['bench', 'compare', 'old.yaml', 'new.yaml', ...load],
+        folder,
+      );
+      expect(code, stderr).toBe(4);
+      expect(stdout).not.toContain(folder);
+      const report = resolve(folder, /^Report: (.+)$/m.exec(stderr)![1]!);
+      const { conclusion } = JSON.parse(await readFile(join(report, '../comparison.json'), 'utf8'));
+      const ui = startRkv(['ui'], folder);
+      const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
+      await withBrowser(async (browser) => {
+        const { page, errors } = await newPage(browser);
+        await page.setViewportSize({ width: 390, height: 900 });
+        await page.goto(pathToFileURL(report).href);
+        expect(await page.locator('.answer').textContent()).toBe(conclusion.headline);
+        expect(await page.locator('b, script, link, [src]').count()).toBe(0);
+        expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+        await rm(report);
+        await page.goto(address);
+        expect(await page.locator('article .failed').textContent()).toBe(conclusion.headline);
+        expect(await page.locator('tbody tr').count()).toBe(0);
+        await page.getByRole('link', { name: 'against' }).click();
+        await page.locator('.report figure svg').waitFor();
+        await page.goBack();
+        await page.getByRole('link', { name: '4 runs' }).click();
+        await page.getByRole('link', { name: 'new, run 2' }).click();
+        await page.getByRole('heading', { name: 'new, run 2' }).waitFor();
+        expect(errors).toEqual([]);
+      });
+      ui.child.kill('SIGINT');
+      await ui.ended;
     });
   },
 );

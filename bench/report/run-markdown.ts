@@ -1,9 +1,11 @@
 // Lays out the brief report of a run as Markdown for pull requests and tickets, followed by how to reproduce the
 // run. Text from users and stores is escaped, so it cannot inject markup.
+
 import { formatRate, isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { formatCount, formatPercentileMs } from '../../results/text/formats.js';
 import { codeSpan, markdownTable, markdownText } from '../../results/text/markdown.js';
+import { withoutAbsolutePaths } from '../../results/text/portable-paths.js';
 import { type Part, partsOf, type Section, type Table } from '../../results/text/report-model.js';
 import { describeReport } from '../../results/text/run-report.js';
 import { isLowerBound } from '../../results/unanswered.js';
@@ -29,7 +31,7 @@ export function runMarkdown(results: Results): string {
     report.profile,
     output,
   ].flatMap((section) => partsOf(section, 'brief'));
-  return [
+  const lines = [
     `### ${title(results)}`,
     '',
     `**${markdownText(report.conclusion!.headline)}**`,
@@ -37,9 +39,8 @@ export function runMarkdown(results: Results): string {
     ...(note === undefined ? [] : [markdownText(note), '']),
     ...parts.flatMap(partLines),
     ...facts(results).map(([name, value]) => `- ${name}: ${value}`),
-  ]
-    .join('\n')
-    .replace(/\n{3,}/g, '\n\n');
+  ];
+  return withoutAbsolutePaths(lines.join('\n').replace(/\n{3,}/g, '\n\n'));
 }
 
 export function sectionMarkdown(section: Section): string {

@@ -8,11 +8,11 @@ export function comparePath(ids: readonly string[]): string {
   return `/compare?${new URLSearchParams(ids.map((id) => ['run', id]))}`;
 }
 
-/** `id` names a run or a sweep. */
+/** `id` names a run or a series. */
 export function filePath(id: string, file: string): string {
   return `/files/${encodeURIComponent(id)}/${file}`;
 }
 
-export function sweepRunsPath(id: string): string {
-  return `/runs?sweep=${encodeURIComponent(id)}`;
+export function seriesRunsPath(id: string): string {
+  return `/runs?series=${encodeURIComponent(id)}`;
 }

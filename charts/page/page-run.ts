@@ -167,8 +167,8 @@ export interface RunEntry extends RunSummary {
   readonly verdict: string;
 }
 
-/** A row in the list of sweeps. */
-export interface SweepEntry {
+/** A sweep, a comparison or a suite in the list. */
+export interface SeriesEntry {
   readonly id: string;
   readonly title: string;
   /** The start time in ISO 8601 format. */
@@ -178,10 +178,10 @@ export interface SweepEntry {
    * A summary of which store is best on the main metric at which parameter values. `cautions` lists the
    * caveats.
    */
-  readonly answer: string;
-  readonly cautions: readonly string[];
+  readonly answer?: string;
+  readonly cautions?: readonly string[];
   readonly runs: number;
-  readonly plannedRuns: number;
+  readonly plannedRuns?: number;
   readonly headline: string;
   readonly tone: Tone;
 }

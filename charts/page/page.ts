@@ -1,22 +1,22 @@
-// The page's entry point. Depending on the URL, it shows a live run, the list of stored sweeps and runs, one
+// The page's entry point. Depending on the URL, it shows a live run, the list of stored series and runs, one
 // run, or a comparison.
 import { showComparison } from './comparison-view.js';
 import { element } from './dom.js';
-import { comparePath, runPath, sweepRunsPath } from './links.js';
+import { comparePath, runPath, seriesRunsPath } from './links.js';
 import {
   applyUpdate,
   type PageComparison,
   type PageRun,
   type PageUpdate,
   type RunEntry,
-  type SweepEntry,
+  type SeriesEntry,
 } from './page-run.js';
 import { PanelStack } from './panel-stack.js';
 import { RunCharts } from './run-charts.js';
 import { type Command, RunHeader } from './run-header.js';
 import { RunSide } from './run-side.js';
 import { RunsList } from './runs-list.js';
-import { sweepsList } from './sweeps-list.js';
+import { seriesList } from './series-list.js';
 
 /** The token is in the URL fragment, which browsers never send to a server. */
 const token = location.hash.slice(1);
@@ -114,20 +114,20 @@ async function showRuns(ids: readonly string[]): Promise<void> {
   showComparison(comparison, runs, allRunsLink());
 }
 
-/** Lists all sweeps and runs, or the runs of one sweep. */
-async function showList(sweepId: string | null): Promise<void> {
-  const [runs, sweeps] = await Promise.all([
-    fetchJson<RunEntry[]>(`/api${sweepId === null ? '/runs' : sweepRunsPath(sweepId)}`),
-    fetchJson<SweepEntry[]>('/api/sweeps'),
+/** Lists all series and runs, or the runs of one series. */
+async function showList(seriesId: string | null): Promise<void> {
+  const [runs, series] = await Promise.all([
+    fetchJson<RunEntry[]>(`/api${seriesId === null ? '/runs' : seriesRunsPath(seriesId)}`),
+    fetchJson<SeriesEntry[]>('/api/series'),
   ]);
-  const shown = sweeps.filter(({ id }) => sweepId === null || id === sweepId);
+  const shown = series.filter(({ id }) => seriesId === null || id === seriesId);
   document.title = 'Runs – rkv';
   document.body.replaceChildren(
     element(
       'main',
       {},
-      sweepId === null ? null : allRunsLink(),
-      shown.length === 0 ? null : sweepsList(shown),
+      seriesId === null ? null : allRunsLink(),
+      shown.length === 0 ? null : seriesList(shown),
       runs.length === 0 && shown.length > 0 ? null : new RunsList(runs).element,
     ),
   );
@@ -139,7 +139,7 @@ async function show(): Promise<void> {
   const [, id] = /^\/runs\/([^/]+)$/.exec(pathname) ?? [];
   if (id !== undefined) await showRun(decodeURIComponent(id));
   else if (pathname === '/compare') await showRuns([...new Set(query.getAll('run'))]);
-  else if (pathname === '/runs') await showList(query.get('sweep'));
+  else if (pathname === '/runs') await showList(query.get('series'));
   else showLiveRun();
 }
 

@@ -1,11 +1,13 @@
 // Builds report.html, a self-contained file that needs no network and can be mailed or archived. Charts are
 // embedded as SVG, so the report is complete without scripts. With scripts, its panels can be zoomed and its
 // tables sorted.
+
 import { createHash } from 'node:crypto';
 import type { HistogramWindow } from '../../results/histogram-windows.js';
 import type { MachineCurve } from '../../results/read-measurements.js';
 import type { RunTables } from '../../results/read-run.js';
 import { describeReport } from '../../results/text/run-report.js';
+import { storeText } from '../../results/text/run-subject.js';
 import { describeRun } from '../describe-run.js';
 import { packRun } from '../page/packed-run.js';
 import { storeCosts } from '../store-costs.js';
@@ -96,7 +98,7 @@ ${contents(sections)}
 <main>
 <header>
 <h1>${title}</h1>
-<p class="load">${describeRun(results)?.line ?? 'results.json is missing, so only the CSV tables are shown'}</p>
+<p class="load">${results ? `${storeText(results)} · ${describeRun(results)!.line} · ${start}` : 'results.json is missing, so only the CSV tables are shown'}</p>
 ${report ? summarySection(results, report) : nothing}
 </header>
 ${sections}

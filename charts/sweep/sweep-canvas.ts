@@ -4,7 +4,7 @@ import type { TopLevelSpec } from 'vega-lite';
 import type { SweepVerdict } from '../../results/sweep.js';
 import { type ChartLayer, type PlacedText, textLayer } from '../chart-layer.js';
 import type { RunDescription } from '../describe-run.js';
-import { fitText, printable, textWidth } from '../font.js';
+import { fitName, printable, textWidth } from '../font.js';
 import { header } from '../framed-chart.js';
 import { chartSize, inkColors, theme } from '../theme.js';
 
@@ -69,7 +69,7 @@ export class SweepCanvas {
     ];
     let [xPx, yPx] = [marginPx, this.#head.heightPx + 14];
     for (const { name, color, verdict } of entries) {
-      const label = fitText(name, 260, { sizePx: 13 });
+      const label = fitName(name, 260, { sizePx: 13 });
       const widthPx = 26 + textWidth(label, 13) + 20;
       if (xPx + widthPx > chartSize.widthPx) [xPx, yPx] = [marginPx, yPx + 20];
       if (verdict === undefined) this.line([xPx, yPx], [xPx + 20, yPx], { color, widthPx: 4 });

@@ -1,5 +1,6 @@
 // The charts of a sweep: each metric over the varied parameter, and latency against throughput. Without a parameter, a
 // metric is drawn as one bar per store.
+
 import type { TopLevelSpec } from 'vega-lite';
 import { counted, percent } from '../../results/format.js';
 import {
@@ -11,7 +12,7 @@ import {
 } from '../../results/sweep.js';
 import { metricTexts, metricTitle, shownMetrics } from '../../results/sweep-text.js';
 import { conclusionWarning } from '../describe-run.js';
-import { fitText, textWidth } from '../font.js';
+import { fitName, fitText, textWidth } from '../font.js';
 import type { PageFact } from '../page/page-run.js';
 import { chartSize, inkColors } from '../theme.js';
 import { marginPx, SweepCanvas } from './sweep-canvas.js';
@@ -63,13 +64,20 @@ function startChart(
   const { repeats, confidence, load, conclusion } = sweep;
   const spread = repeats > 1 ? `${counted(repeats, 'repeat')}, ${percent(confidence)} intervals` : '1 repeat';
   const canvas = new SweepCanvas(title, {
-    line: `${spread}  ·  ${load}`,
+    stores: [sweep.stores.map(storeName).join('  ·  ')],
+    line: `${load}  ·  ${spread}`,
     warning: conclusionWarning(conclusion),
     facts: lossFacts(sweep),
   });
   const cells = panels.flatMap(cellsOf);
   const verdicts = sweepVerdicts.filter((verdict) => cells.some((cell) => cell.verdict === verdict));
   return { canvas, topPx: canvas.legend(hasColorKey ? panels[0]!.series : [], verdicts) };
+}
+
+function storeName({ label, facts }: Sweep['stores'][number]): string {
+  const version = facts.version?.join(' / ') ?? 'unknown';
+  if (version === 'unknown') return label;
+  return version.toLowerCase().startsWith(`${label.toLowerCase()} `) ? version : `${label} (${version})`;
 }
 
 /** A chart is often shared without its report, so it names the stores that lost data too. */
@@ -187,14 +195,17 @@ function metricChart(
     const isDense = roomPx < 14;
     for (const [i, { color, cells }] of panel.series.entries()) {
       // Each series is shifted sideways by a few pixels, so that error bars and points do not overlap.
-      const shiftPx = (i - (panel.series.length - 1) / 2) * Math.min(5, roomPx / 4 / panel.series.length);
+      const shiftPx =
+        (i - (panel.series.length - 1) / 2) *
+        Math.min(scale.isNumeric ? 5 : 14, roomPx / 4 / panel.series.length);
       let previous: [number, number] | undefined;
       for (const { step, cell } of cells.toSorted((a, b) => xPx(a.step) - xPx(b.step))) {
         const x = xPx(step) + shiftPx;
         const estimate = cell.estimates[metric];
         const here: typeof previous = estimate && [x, yPx(estimate.value)];
-        if (previous && here)
-          canvas.line(previous, here, { color, widthPx: scale.isNumeric && !isDense ? 2.2 : 1.2 });
+        // There is nothing between two categories, so only numbers are connected.
+        if (previous && here && scale.isNumeric)
+          canvas.line(previous, here, { color, widthPx: isDense ? 1.2 : 2.2 });
         if (estimate?.low != null && estimate.high !== null)
           canvas.line([x, yPx(estimate.low)], [x, yPx(estimate.high)], {
             color,
@@ -235,7 +246,7 @@ function tradeOffChart(page: Page, across: SweepLayout['across']): TopLevelSpec 
       )) {
         const { ops_per_second: rate, p99_ms: p99 } = cell.estimates;
         const here: typeof previous = rate && p99 && [xPx(rate.value), yPx(p99.value)];
-        if (previous && here && steps) canvas.line(previous, here, { color, widthPx: 1.8 });
+        if (previous && here && steps?.isNumeric) canvas.line(previous, here, { color, widthPx: 1.8 });
         previous = here;
         if (here === undefined) continue;
         canvas.point(here, color, cell.verdict, across && !steps ? 16 : 50);
@@ -265,7 +276,7 @@ function tradeOffChart(page: Page, across: SweepLayout['across']): TopLevelSpec 
 function barChart(page: Page, metric: SweepMetric): TopLevelSpec {
   const { canvas, topPx } = startChart(page, false);
   const { series } = page.panels[0]!;
-  const names = series.map(({ name }) => fitText(name, 220, { sizePx: 13 }));
+  const names = series.map(({ name }) => fitName(name, 220, { sizePx: 13 }));
   const leftPx = marginPx + Math.max(...names.map((name) => textWidth(name, 13))) + 12;
   const widthPx = chartSize.widthPx - leftPx - 150;
   const rowPx = 40;

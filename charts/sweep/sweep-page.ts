@@ -1,5 +1,6 @@
 // Builds the report.html of a sweep: one self-contained file without scripts that can be sent by email. The
 // report starts with a summary of the result.
+
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import type { Sweep } from '../../results/sweep.js';
 import {
@@ -13,6 +14,7 @@ import {
 } from '../../results/sweep-text.js';
 import { type Figure, inlineFigure } from '../report/figures.js';
 import { facts, type Html, html, nothing, section, table } from '../report/html.js';
+import { list, seriesPage } from '../report/series-page.js';
 
 interface SweepPageContent {
   readonly sweep: Sweep;
@@ -30,44 +32,15 @@ interface SweepPageContent {
  */
 const openRowsMax = 60;
 
-const ownStyle = `
-body.report.sweep { display: block; max-width: 980px; }
-.sweep .answer { margin: 14px 0; font-size: 18px; line-height: 1.45; }
-.sweep li { margin: 4px 0; }
-.sweep .cautions { padding: 6px 14px 6px 32px; border-left: 3px solid var(--bad); background: var(--panel); font-size: 14px; }
-.sweep pre { white-space: pre-wrap; overflow-wrap: anywhere; }
-.sweep #stores td { white-space: normal; text-align: left; }
-.sweep #stores th { text-align: left; }
-.sweep :is(#results, #faults) :is(td, th) { text-align: right; }
-.report.sweep #faults .wide td:nth-child(n) { min-width: 0; white-space: normal; }
-`;
-
 export function sweepPage({ sweep, figures, otherFiles, style }: SweepPageContent): string {
   const { answer, cautions, differences, conclusion, environment, startedAt } = sweep;
   const title = sweepTitle(sweep);
-  const start = `${startedAt.slice(0, 10)} ${startedAt.slice(11, 16)} UTC`;
   const [lead = nothing, ...charts] = figures.map(inlineFigure);
   const hasHeadline = conclusion.outcome !== 'passed' || conclusion.headline.startsWith('PASSED');
   const headline = html`<p><strong class="${conclusion.outcome === 'passed' ? '' : 'bad'}">${conclusion.headline}</strong></p>`;
   const unequal = html`<p>The stores differ in settings that can affect the result:</p>${list(differences)}`;
   const links = otherFiles.map((file) => html`<a href="${file}">${file}</a>`);
-  return html`<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="color-scheme" content="light dark">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data:">
-<title>${title}, ${start} · rkv</title>
-<style>${{ html: style + ownStyle }}</style>
-</head>
-<body class="report sweep">
-<main>
-<header>
-<h1>${title}</h1>
-<p class="load">${start} · ${sweep.load}</p>
-</header>
-${hasHeadline ? headline : nothing}
+  const body = html`${hasHeadline ? headline : nothing}
 <p class="answer">${withLabel(answer[0] ?? '')}</p>
 ${faultsTable(sweep)}
 ${lead}
@@ -78,24 +51,15 @@ ${section('Method', ...methodText(sweep).map((text) => html`<p>${text}</p>`), fa
 ${section('Reproduce', html`<pre>${sweep.command}</pre>`)}
 ${section('Checks', checksTable(sweep))}
 ${section('Results', resultsTable(sweep))}
-${section('More charts', ...charts, links.length === 0 ? nothing : html`<p>The remaining panels are in ${links}</p>`)}
-<footer>Made by rkv. The data of every run is in sweep.csv and sweep.json in the folder ${sweep.id}.</footer>
-</main>
-</body>
-</html>
-`.html;
+${section('More charts', ...charts, links.length === 0 ? nothing : html`<p>The remaining panels are in ${links}</p>`)}`;
+  const footer = `The data of every run is in sweep.csv and sweep.json in the folder ${sweep.id}.`;
+  return seriesPage({ title, startedAt, load: sweep.load, style, body, footer });
 }
 
 /** Each paragraph of the summary starts with a metric's name and a colon. This makes that label bold. */
 function withLabel(text: string): Html {
   const end = text.indexOf(':') + 1;
   return html`<b>${text.slice(0, end)}</b>${text.slice(end)}`;
-}
-
-function list(items: readonly string[], kind = ''): Html {
-  return items.length === 0
-    ? nothing
-    : html`<ul class="${kind}">${items.map((item) => html`<li>${item}</li>`)}</ul>`;
 }
 
 function tableOf([headings = [], ...rows]: readonly string[][]): Html {

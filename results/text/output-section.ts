@@ -4,6 +4,8 @@ import type { Results } from '../schema.js';
 import { formatCount } from './formats.js';
 import type { Fact, Note, Part, Section } from './report-model.js';
 
+export const overviewFileName = 'overview.png';
+
 export function outputSection(results: Results, folder: string | undefined): Section {
   return {
     title: 'Output',

@@ -13,7 +13,7 @@ export function storeSection({ store }: Results, costs: readonly Fact[]): Sectio
     title: 'Store',
     parts: [
       ...details([
-        ['Store', `${store.product ?? 'unknown'} ${store.version ?? ''}`.trim()],
+        ['Product', `${store.product ?? 'unknown'} ${store.version ?? ''}`.trim()],
         ['Label', label],
         ['Instance', started ? 'fresh, started by rkv for this run' : 'already running'],
         ['Command', command?.join(' ')],

@@ -1,8 +1,10 @@
 // Compares each side with the baseline and derives the conclusion, without side effects. Every metric, error
 // rate and flaw in the runs becomes one check, so the conclusion also reports whatever could not be compared.
+
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { type Check, conclude } from '../../../results/checks.js';
 import { counted } from '../../../results/format.js';
+import { loadText, storeText } from '../../../results/text/run-subject.js';
 import { isDead, unusableReason } from '../../judge/evidence.js';
 import type { Interval, Metric } from '../../statistics/index.js';
 import { unbounded } from '../../statistics/significance.js';
@@ -11,7 +13,14 @@ import { lessWork, workOf } from '../series/same-work.js';
 import { baselineCautions, percentileCautions, runCautions, settingCautions } from './cautions.js';
 import { compareErrors, errorCounts, isErrorJump } from './compare-errors.js';
 import { compareRatios, missingValue } from './compare-ratios.js';
-import type { Comparison, ComparisonRules, MetricComparison, Side, SideComparison } from './comparison.js';
+import type {
+  Comparison,
+  ComparisonRules,
+  MetricComparison,
+  Side,
+  SideComparison,
+  SideSummary,
+} from './comparison.js';
 import { ownCostOf } from './own-cost.js';
 import { commitDifferences, settingDifferences } from './setting-differences.js';
 import { canDetect, runsNeeded } from './test-difference.js';
@@ -55,11 +64,12 @@ export function compareSides(sides: readonly Side[], options: CompareOptions): C
   if (options.judgedElsewhere === undefined)
     checks.push(...ungatedChecks(sides, { ...options, gated: options.metrics, failed }));
   return {
+    startedAt: baseline.runs[0]?.run.startedAt,
     design: options.design,
     inProcess: ownCostOf(sides.map(({ runs }) => runs)),
     confidence: options.confidence,
     tolerance: options.tolerance ?? null,
-    baseline: { label: baseline.label, runs: baseline.runs.length },
+    baseline: summaryOf(baseline),
     sides: compared.map(({ side }) => side),
     noise: [],
     cautions: [
@@ -70,6 +80,11 @@ export function compareSides(sides: readonly Side[], options: CompareOptions): C
     ],
     conclusion: conclude(others.length === 0 ? [] : checks, { allowInconclusive: !options.strict }),
   };
+}
+
+function summaryOf({ label, runs }: Side): SideSummary {
+  const [run] = runs;
+  return { label, runs: runs.length, ...(run && { store: storeText(run), load: loadText(run) }) };
 }
 
 export function failedLabels(sides: readonly SideComparison[]): string[] {
@@ -144,8 +159,7 @@ function compareTwo(
   const listed = rows.filter((row) => requested.includes(row.metric) || row.a + row.b > 0);
   const position = ({ metric }: MetricComparison): number => [...requested, metric].indexOf(metric);
   const side = {
-    label: b.label,
-    runs: b.runs.length,
+    ...summaryOf(b),
     loadDifferences: [...settingDifferences(a.runs, b.runs), ...commitDifferences(a.runs, b.runs)],
     runsNeeded: design === 'single' ? null : needed,
     metrics: listed.sort((one, other) => position(one) - position(other)),

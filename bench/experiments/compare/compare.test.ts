@@ -283,7 +283,7 @@ test('both reports start with the headline, and Markdown escapes labels', () => 
   const lines = comparisonMarkdown(comparison).split('\n');
   expect(lines[0]).toMatch(/^\*\*INCONCLUSIVE: rate of \\<i\\>: too few runs/);
   expect(lines).toContain('| metric | `a\\|b` | `<i>` | effect | interval | p | finding | check |');
-  expect(lines.filter((line) => line.endsWith('| too few runs to tell | inconclusive |'))).toHaveLength(3);
+  expect(lines.filter((line) => line.endsWith('| too few runs |'))).toHaveLength(3);
 });
 
 test('rounds alternate between forward and reverse order', () => {

@@ -1,22 +1,26 @@
 // Words the outcome of a measured comparison as one sentence that answers "did it get slower?".
+
 import type { Check } from '../../../results/checks.js';
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
 import { percent } from '../../../results/format.js';
-import { isLatency } from '../../../results/metrics.js';
+import { metricName } from '../../../results/text/metric-names.js';
 import { type Metric, parseMetric } from '../../statistics/index.js';
 import { type Comparison, defaultMargin, type MetricComparison } from './comparison.js';
+import { methodNotes, ownCostNotes } from './comparison-text.js';
 
 interface Row extends MetricComparison {
   readonly label: string;
 }
 
-/** Replaces the headline, unless the outcome is due to something other than the size of an effect. */
+/** Adds the notes, and replaces the headline, unless the outcome is due to something other than the size of an effect. */
 export function withAnswer(comparison: Comparison): Comparison {
   const { conclusion } = comparison;
   const answer = answerOf(comparison);
-  if (answer === undefined) return comparison;
+  const notes = [...ownCostNotes(comparison), ...methodNotes(comparison)];
+  if (answer === undefined) return { ...comparison, notes };
   return {
     ...comparison,
+    notes,
     conclusion: { ...conclusion, headline: `${conclusion.outcome.toUpperCase()}: ${answer}` },
   };
 }
@@ -37,7 +41,8 @@ function answerOf({ baseline, sides, tolerance, conclusion }: Comparison): strin
         : `; not gated, and worse: ${worse[0]}${worse.length > 1 ? ` and ${worse.length - 1} more` : ''}`;
     if (sides.length > 1) return `no side is more than ${margin} worse than ${baseline.label}${except}`;
     const changes = rows.map(
-      (row) => `${nounOf(row)} ${formatChange(row.effect)} (${formatChangeInterval(row.interval)})`,
+      (row) =>
+        `${metricName(row.metric)} ${formatChange(row.effect)} (${formatChangeInterval(row.interval)})`,
     );
     return `${sides[0]!.label} is at most ${margin} worse than ${baseline.label}: ${changes.join(', ')}${except}`;
   }
@@ -63,7 +68,7 @@ function effectText(row: Row, baseline: string): string {
   const { low, high } = interval;
   let range = `${worded(low)} to ${worded(high)}`;
   if (low > 0 || high < 0) range = (low > 0 ? [low, high] : [high, low]).map(size).join(' to ');
-  return `${label} has ${worded(effect)} ${nounOf(row)} than ${baseline}${Number.isFinite(low + high) ? ` (${range})` : ''}`;
+  return `${label} has ${worded(effect)} ${metricName(row.metric)} than ${baseline}${Number.isFinite(low + high) ? ` (${range})` : ''}`;
 }
 
 function outlookText(open: readonly Row[], seconds: number, margin: string): string {
@@ -88,12 +93,4 @@ function secondsOf({ undecided }: Row): number {
 
 function statisticOf({ metric }: Row): Metric['statistic'] {
   return (parseMetric(metric) as Metric).statistic;
-}
-
-function nounOf(row: Row): string {
-  const { name, operation, statistic } = parseMetric(row.metric) as Metric;
-  if (statistic === 'rate') return operation === null ? 'throughput' : `${operation} throughput`;
-  if (statistic === 'store_cpu_us_per_op') return 'CPU time per operation';
-  if (statistic === 'client_cpu_us_per_op') return 'client CPU time per operation';
-  return isLatency(statistic) ? `${name} latency` : name;
 }

@@ -1,94 +1,83 @@
 // Renders a comparison for the terminal: the conclusion first, then a table of effects for each side.
+
+import { levelText, runsText, sideTable } from '../../../charts/describe-comparison.js';
 import type { Check } from '../../../results/checks.js';
-import { formatChange, formatChangeInterval } from '../../../results/findings.js';
-import { counted, percent } from '../../../results/format.js';
+import { formatChange } from '../../../results/findings.js';
+import { percent } from '../../../results/format.js';
 import { coloursFor } from '../../../results/text/colours.js';
 import { formatDurationMs } from '../../../results/text/formats.js';
+import { shortMetricName } from '../../../results/text/metric-names.js';
 import { headlineLine } from '../../report/terminal/check-lines.js';
-import { plainText, textTable } from '../../report/terminal/text-table.js';
-import { formatMetric, type Metric, parseMetric, wholeRunMetric } from '../../statistics/index.js';
-import {
-  type Comparison,
-  defaultMargin,
-  type MetricComparison,
-  type NoiseFloor,
-  type SideComparison,
-} from './comparison.js';
+import { plainText, textTable, wrapped } from '../../report/terminal/text-table.js';
+import { wholeRunMetric } from '../../statistics/index.js';
+import { type Comparison, defaultMargin, type NoiseFloor, type SideComparison } from './comparison.js';
 import { marginsOf } from './own-cost.js';
 
 const pc = coloursFor(process.stdout);
 const outcomeColours = { passed: pc.green, failed: pc.red, inconclusive: pc.yellow } as const;
-const designText = {
-  pairs: 'interleaved',
-  groups: 'measured independently',
-  single: 'one run each',
-} as const;
+const tableColumns = 80;
+/** The table calls sides with longer labels `baseline` and `candidate`. */
+const labelLengthMax = 9;
 
-export function comparisonText(comparison: Comparison): string {
+/** Sentences are wrapped only in a terminal, so that scripts can search them. */
+export function comparisonText(
+  comparison: Comparison,
+  columns = process.stdout.columns || undefined,
+): string {
   const { sides, conclusion } = comparison;
   const section = (title: string, lines: readonly string[]): string[] =>
-    lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${plainText(line)}`), ''];
+    lines.length === 0
+      ? []
+      : [title, ...lines.flatMap((line) => wrapped(`  ${plainText(line)}`, columns)), ''];
   return [
-    headlineLine(conclusion),
-    ...headlineNotes(comparison).map((note) => `  ${plainText(note)}`),
+    headlineLine(conclusion, columns),
+    ...headlineNotes(comparison).flatMap((note) => wrapped(`  ${plainText(note)}`, columns)),
     '',
     ...sides.flatMap((side) => sideLines(side, comparison)),
     ...section('Checks that did not pass:', unmetChecks(checksToExplain(comparison))),
     ...section(pc.yellow('Warnings:'), comparison.cautions),
-    ...methodNotes(comparison).map((note) => plainText(note)),
+    ...methodNotes(comparison).flatMap((note) => wrapped(plainText(note), columns)),
   ].join('\n');
 }
 
 function sideLines(side: SideComparison, comparison: Comparison): string[] {
-  const { baseline, confidence } = comparison;
+  const { baseline } = comparison;
   const [label, baseLabel] = [plainText(side.label), plainText(baseline.label)];
-  const heading = [
-    'metric',
-    baseLabel,
-    label,
-    'effect',
-    `${levelText(confidence)} interval`,
-    'p',
-    'finding',
-    'check',
-  ];
-  const rows = side.metrics.map((one) => comparisonRow(one, side));
-  const table = textTable([heading, ...rows], [0, 6, 7]).map((line, index) => {
-    const row = side.metrics[index - 1];
-    return `  ${row === undefined || row.isGated === false ? line : outcomeColours[row.outcome](line)}`;
-  });
   return [
     `${pc.bold(`${label} against ${baseLabel}`)} (${runsText(side, comparison)})`,
     ...(side.loadDifferences.length === 0
       ? []
       : [`  Settings that differ (${baseLabel} first): ${plainText(side.loadDifferences.join('; '))}`]),
-    ...(rows.length === 0 ? [] : table),
+    ...(side.metrics.length === 0 ? [] : tableLines(side, comparison)),
     '',
   ];
 }
 
-/** Says how much was measured, and how. */
-export function runsText({ runs }: SideComparison, { baseline, design, slices }: Comparison): string {
-  if (slices === undefined)
-    return `${counted(runs, 'run')} and ${counted(baseline.runs, 'run')}, ${designText[design]}`;
-  return `${counted(runs, 'pair')} in slices of ${Math.round(slices.sliceMs)} ms, ${Math.round(slices.seconds)} s`;
-}
-
-/** Returns the cells for the metric, both values, the effect, its interval, p, the finding and the outcome. */
-export function comparisonRow(one: MetricComparison, { runsNeeded }: SideComparison): string[] {
-  const { statistic } = parseMetric(one.metric) as Metric;
-  const bound = one.bound === null || one.bound >= 1 ? '' : ` above ${percent(one.bound)}`;
+/** A metric whose name would make the table too wide gets a line of its own for it. */
+function tableLines(side: SideComparison, comparison: Comparison): string[] {
+  const [heading = [], ...rows] = sideTable(side, comparison).map((row) =>
+    row.slice(1).map((cell) => plainText(cell)),
+  );
+  if (heading.slice(0, 2).some((label) => label.length > labelLengthMax))
+    heading.splice(0, 2, 'baseline', 'candidate');
+  const names = side.metrics.map(({ metric }) => plainText(shortMetricName(metric)));
+  const cells = rows.map((row) => row.map((cell) => cell.replace(/ ops\/s$/, '/s')));
+  const widths = heading.map((_, column) =>
+    Math.max(...[heading, ...cells].map((row) => row[column]!.length)),
+  );
+  const fits = (name: string): boolean =>
+    widths.reduce((sum, width) => sum + 2 + width, 2 + name.length) <= tableColumns;
+  const [head, ...lines] = textTable(
+    [['metric', ...heading], ...cells.map((row, i) => [fits(names[i]!) ? names[i]! : '', ...row])],
+    [0, 5],
+  );
   return [
-    one.metric,
-    formatMetric(one.a, statistic),
-    formatMetric(one.b, statistic),
-    Number.isFinite(one.effect) ? formatChange(one.effect) : 'from zero',
-    formatChangeInterval(one.interval) ?? '-',
-    one.pValue === null ? '-' : one.pValue.toFixed(3),
-    runsNeeded !== null && one.finding === 'no difference seen'
-      ? 'too few runs to tell'
-      : one.finding + bound,
-    one.isGated === false ? 'not gated' : one.outcome,
+    `  ${head}`,
+    ...side.metrics.flatMap(({ isGated, outcome }, i) =>
+      [...(fits(names[i]!) ? [] : [names[i]!]), lines[i]!].map(
+        (line) => `  ${isGated === false ? line : outcomeColours[outcome](line)}`,
+      ),
+    ),
   ];
 }
 
@@ -120,7 +109,7 @@ export function headlineNotes(comparison: Comparison): string[] {
   return [...ungated.map(({ name, reason }) => `${name} is ${reason}`), ...ownCostNotes(comparison)];
 }
 
-function ownCostNotes({ inProcess, baseline, sides, tolerance }: Comparison): string[] {
+export function ownCostNotes({ inProcess, baseline, sides, tolerance }: Comparison): string[] {
   if (inProcess === undefined) return [];
   const nanoseconds = (ns: number): string => `${Math.round(ns).toLocaleString('en-US')} ns`;
   const times = [baseline, ...sides].flatMap(({ label }, side) =>
@@ -180,7 +169,4 @@ export function noiseText(noise: readonly NoiseFloor[], pairs: number | undefine
   ].join('\n');
 }
 
-/** Formats a confidence level. Unlike `percent`, this function does not round 0.999 to 100%. */
-export function levelText(confidence: number): string {
-  return `${Number((confidence * 100).toPrecision(8))}%`;
-}
+export { levelText };

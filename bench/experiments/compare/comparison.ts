@@ -72,9 +72,15 @@ export interface NoiseFloor {
   readonly visible: number;
 }
 
-export interface SideComparison {
+export interface SideSummary {
   readonly label: string;
   readonly runs: number;
+  /** The store with its version, and the load, as text. Both are omitted if the side has no runs. */
+  readonly store?: string;
+  readonly load?: string;
+}
+
+export interface SideComparison extends SideSummary {
   /** The effective settings that differ from the baseline's, such as `workers (4 and 16)`. */
   readonly loadDifferences: readonly string[];
   /** The runs per side that are needed to detect any difference at all, or null if there are enough. */
@@ -104,6 +110,8 @@ export interface OwnCost {
 }
 
 export interface Comparison {
+  /** When the baseline's first run started. */
+  readonly startedAt?: string | undefined;
   readonly design: Design;
   /** Set if the runs of each pair took turns in slices. */
   readonly slices?: SliceFacts;
@@ -115,11 +123,13 @@ export interface Comparison {
   readonly confidence: number;
   /** The relative regression that still passes, or null if any significant regression fails. */
   readonly tolerance: number | null;
-  readonly baseline: { readonly label: string; readonly runs: number };
+  readonly baseline: SideSummary;
   readonly sides: readonly SideComparison[];
   readonly noise: readonly NoiseFloor[];
   /** Warnings for the reader. They do not change the conclusion. */
   readonly cautions: readonly string[];
+  /** Sentences about the method, for report.html. */
+  readonly notes?: readonly string[];
   readonly conclusion: Conclusion;
   /** Made after the conclusion, if `--profile` was given. */
   readonly profiles?: readonly Profile[];

@@ -22,16 +22,16 @@ interface RunControl {
 
 /** Access to completed runs. */
 export interface StoredRuns {
-  /** Lists the runs of one sweep. Without `sweepId`, lists the runs that belong to no sweep. */
-  list(sweepId?: string): Promise<unknown>;
-  sweeps?(): Promise<unknown>;
-  /** Renders a sweep's report in its current state. Resolves with undefined if `id` is not a sweep. */
-  sweepReport?(id: string): Promise<string | undefined>;
+  /** Lists the runs of one series. Without `seriesId`, lists the runs that belong to no series. */
+  list(seriesId?: string): Promise<unknown>;
+  series?(): Promise<unknown>;
+  /** Renders a report of a series in its current state. Resolves with undefined if `id` is not a series. */
+  seriesReport?(id: string): Promise<string | undefined>;
   /** Rejects with an Error whose message can be shown to the user. */
   read(id: string): Promise<unknown>;
   /** Omitted if the page cannot compare runs. */
   compare?(ids: readonly string[]): Promise<unknown>;
-  /** Resolves with the folder of a run or sweep, or undefined if there is none. */
+  /** Resolves with the folder of a run or series, or undefined if there is none. */
   folderOf(id: string): Promise<string | undefined>;
 }
 
@@ -125,8 +125,8 @@ class OpenPage implements PageServer {
       return void response.writeHead(302, { location: '/runs' }).end();
     if (pathname === '/api/events' && live !== undefined) return this.#stream(live, response);
     if (pathname === '/api/runs' && runs !== undefined)
-      return sendJson(response, 200, await runs.list(searchParams.get('sweep') ?? undefined));
-    if (pathname === '/api/sweeps') return sendJson(response, 200, (await runs?.sweeps?.()) ?? []);
+      return sendJson(response, 200, await runs.list(searchParams.get('series') ?? undefined));
+    if (pathname === '/api/series') return sendJson(response, 200, (await runs?.series?.()) ?? []);
     if (pathname === '/api/compare' && runs?.compare !== undefined)
       return sendJson(response, 200, await runs.compare(searchParams.getAll('run')));
     const [, area, id = '', file] = /^\/(api\/runs|files)\/([^/]+)(?:\/([^/]+))?$/.exec(pathname) ?? [];
@@ -210,19 +210,19 @@ function sendJson(response: ServerResponse, status: number, value: unknown): voi
   response.end(JSON.stringify(value));
 }
 
-/** Sends a file of a run or sweep. A sweep's report is rendered on request, so that it exists before the sweep ends. */
+/** Sends a file of a run or series. A report of a series is rendered on request, so that it exists before the series ends. */
 async function sendResult(
   response: ServerResponse,
   runs: StoredRuns,
   { id, file }: { id: string; file: string },
 ): Promise<void> {
-  const report = file === 'report.html' ? await runs.sweepReport?.(id) : undefined;
+  const report = file === 'report.html' ? await runs.seriesReport?.(id) : undefined;
   if (report !== undefined) {
     response.writeHead(200, { ...reportHeaders, 'content-type': contentTypes['.html'] }).end(report);
     return;
   }
   const folder = await runs.folderOf(id);
-  if (folder === undefined) return sendJson(response, 404, { problem: `there is no run or sweep ${id}` });
+  if (folder === undefined) return sendJson(response, 404, { problem: `there is no run or series ${id}` });
   return sendFile(response, join(folder, file), reportHeaders);
 }
 

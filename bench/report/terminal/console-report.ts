@@ -1,5 +1,7 @@
 // Lays out the report of a run for a terminal.
+
 import { storeCosts } from '../../../charts/store-costs.js';
+import type { Conclusion } from '../../../results/checks.js';
 import { oneLine } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import { coloursFor } from '../../../results/text/colours.js';
@@ -13,6 +15,7 @@ import {
   withColumns,
 } from '../../../results/text/report-model.js';
 import { describeReport } from '../../../results/text/run-report.js';
+import { loadText, resultText, storeText } from '../../../results/text/run-subject.js';
 import { headlineLine } from './check-lines.js';
 import { textTable, wrapped } from './text-table.js';
 
@@ -41,7 +44,12 @@ export function renderReport(
     .map((section) => linesOf(section))
     .filter((lines) => lines.length > 0);
   return [
-    ...(report.conclusion === undefined ? [] : [headlineLine(report.conclusion, columns)]),
+    ...(report.conclusion === undefined
+      ? []
+      : [headlineLine(withResult(report.conclusion, results), columns)]),
+    ...[`Store: ${storeText(results)}`, `Load: ${loadText(results)}`].flatMap((text) =>
+      textLines(text, {}, { columns }),
+    ),
     ...linesOf(report.verdict),
     endLine(results),
     ...(errors.length === 0 ? ['No Errors'] : errors),
@@ -59,6 +67,14 @@ export function sectionLines(
   return partsOf(section, verbose ? 'full' : 'brief').flatMap((part) =>
     partLines(part, section.title, { verbose, columns }),
   );
+}
+
+/** A run without checks has its numbers as its answer. */
+function withResult(conclusion: Conclusion, { total }: Results): Conclusion {
+  return {
+    ...conclusion,
+    headline: conclusion.headline.replace(/(?<=^COMPLETED: )[^;]*/, resultText(total)),
+  };
 }
 
 /** Scripts that follow basho_bench's tutorial look for `Benchmark finished`. */

@@ -1,0 +1,99 @@
+// Words a comparison, so that the terminal, Markdown, the chart and the pages agree. It accepts both a fresh
+// comparison and a stored one, in which infinite numbers are null.
+import { formatMetric, parseMetric } from '../bench/statistics/index.js';
+import { type ComparisonRecord, formatChange, formatChangeInterval } from '../results/findings.js';
+import { counted } from '../results/format.js';
+import type { StatisticName } from '../results/metrics.js';
+import { metricName } from '../results/text/metric-names.js';
+
+type Side = ComparisonRecord['sides'][number];
+type Row = Side['metrics'][number];
+
+export interface RowText {
+  readonly name: string;
+  readonly a: string;
+  readonly b: string;
+  readonly change: string;
+  readonly interval: string;
+  readonly finding: string;
+}
+
+export function rowText(row: Row, side: Side, tolerance: number | null | undefined): RowText {
+  const statistic = statisticIn(row.metric);
+  const value = (one: number): string =>
+    statistic === undefined ? String(one) : formatMetric(one, statistic);
+  const { low, high } = row.interval;
+  return {
+    name: metricName(row.metric),
+    a: value(row.a),
+    b: value(row.b),
+    change: Number.isFinite(row.effect) ? formatChange(row.effect!) : 'from zero',
+    interval: (low !== null && high !== null && formatChangeInterval({ low, high })) || '-',
+    finding: findingText(row, side, tolerance),
+  };
+}
+
+/** Returns undefined for a metric that this version does not know. */
+export function statisticIn(metric: string): StatisticName | undefined {
+  const parsed = parseMetric(metric);
+  return typeof parsed === 'object' && 'statistic' in parsed ? parsed.statistic : undefined;
+}
+
+/** Combines the significance of a difference and the outcome of its check. Version 0.1 stored no outcome. */
+function findingText(
+  { finding, outcome, isGated }: Row,
+  { runsNeeded }: Side,
+  tolerance: number | null | undefined,
+): string {
+  if (isGated === false) return outcome === 'failed' ? 'worse, not gated' : 'not gated';
+  if (outcome === undefined) return finding;
+  if (outcome === 'failed') return 'worse';
+  if (outcome === 'inconclusive')
+    return runsNeeded && finding === 'no difference seen' ? 'too few runs' : outcome;
+  if (finding === 'better') return finding;
+  return tolerance == null && finding !== 'worse' ? 'no change seen' : 'within tolerance';
+}
+
+/** Returns the header and a row for each metric. */
+export function sideTable(side: Side, { baseline, confidence, tolerance }: ComparisonRecord): string[][] {
+  return [
+    ['metric', baseline.label, side.label, 'change', `${levelText(confidence)} interval`, 'finding'],
+    ...side.metrics.map((row) => {
+      const { name, a, b, change, interval, finding } = rowText(row, side, tolerance);
+      return [name, a, b, change, interval, finding];
+    }),
+  ];
+}
+
+/** Returns a text such as `new (Redis 7.0.4) against old (Redis 6.2.6)`. */
+export function comparisonTitle({ baseline, sides }: ComparisonRecord): string {
+  const named = ({ label, store = label }: ComparisonRecord['baseline']): string =>
+    `${store} `.toLowerCase().startsWith(`${label.toLowerCase()} `) ? store : `${label} (${store})`;
+  return `${sides.map(named).join(', ')} against ${named(baseline)}`;
+}
+
+/** Names the load once if all sides had the same one. */
+export function comparedLoad({ baseline, sides }: ComparisonRecord): string {
+  const known = [baseline, ...sides].filter(({ load }) => load !== undefined);
+  const loads = new Set(known.map(({ load }) => load));
+  return (loads.size > 1 ? known.map(({ label, load }) => `${label}: ${load}`) : [...loads]).join('; ');
+}
+
+const designText = {
+  pairs: 'interleaved',
+  groups: 'measured independently',
+  single: 'one run each',
+} as const;
+
+/** Says how much was measured, and how. */
+export function runsText({ runs }: Side, { baseline, design, slices }: ComparisonRecord): string {
+  if (slices === undefined)
+    return `${counted(runs, 'run')} and ${counted(baseline.runs, 'run')}, ${designText[design]}`;
+  const took = slices.seconds === undefined ? '' : `, ${Math.round(slices.seconds)} s`;
+  return `${counted(runs, 'pair')} in slices of ${Math.round(slices.sliceMs)} ms${took}`;
+}
+
+/** Formats a confidence level. Unlike `percent`, this function does not round 0.999 to 100%. */
+export function levelText(confidence: number): string {
+  return `${Number((confidence * 100).toPrecision(8))}%`;
+}

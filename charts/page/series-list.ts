@@ -1,0 +1,56 @@
+// The list of stored sweeps, comparisons and suites, newest first. Each entry has the answer, and links to the report.
+import { element } from './dom.js';
+import { formatStart } from './ink.js';
+import { filePath, seriesRunsPath } from './links.js';
+import type { SeriesEntry } from './page-run.js';
+
+/**
+ * Only this many series are expanded, so that the list of runs below them is visible without much scrolling.
+ */
+const expandedMax = 5;
+
+export function seriesList(series: readonly SeriesEntry[]): HTMLElement {
+  const entries = series.map(entryOf);
+  const older = entries.splice(expandedMax);
+  return element(
+    'section',
+    { className: 'series' },
+    element('h1', {}, 'Comparisons and sweeps'),
+    ...entries,
+    older.length === 0
+      ? null
+      : element('details', {}, element('summary', {}, `${older.length} more`), ...older),
+  );
+}
+
+function entryOf(series: SeriesEntry): HTMLElement {
+  const {
+    id,
+    title,
+    startedAt,
+    load,
+    answer,
+    cautions = [],
+    runs,
+    plannedRuns = runs,
+    headline,
+    tone,
+  } = series;
+  const progress =
+    runs < plannedRuns ? `${runs} of ${plannedRuns} runs` : `${runs} ${runs === 1 ? 'run' : 'runs'}`;
+  return element(
+    'article',
+    {},
+    element('h2', {}, element('a', { href: filePath(id, 'report.html') }, title)),
+    element(
+      'div',
+      { className: 'detail' },
+      [formatStart(startedAt), load].filter(Boolean).join(' · '),
+      runs === 0 ? null : ' · ',
+      runs === 0 ? null : element('a', { href: seriesRunsPath(id) }, progress),
+    ),
+    element('p', { className: `outcome ${tone}` }, headline),
+    answer === undefined ? null : element('p', {}, answer),
+    element('ul', { className: 'warnings' }, ...cautions.map((text) => element('li', {}, text))),
+  );
+}

@@ -1,0 +1,58 @@
+// The frame of the report of a sweep, a comparison or a suite: one file without scripts that can be sent by email.
+import { type Html, html, nothing } from './html.js';
+
+interface SeriesPage {
+  readonly title: string;
+  readonly startedAt?: string | undefined;
+  readonly load: string;
+  /** The style sheet of run reports. */
+  readonly style: string;
+  readonly body: Html;
+  readonly footer: string;
+}
+
+const ownStyle = `
+body.report.series { display: block; max-width: 980px; }
+.series :is(h1, h2, p, li) { overflow-wrap: anywhere; }
+.series .answer { margin: 14px 0; font-size: 18px; line-height: 1.45; }
+.series li { margin: 4px 0; }
+.series details { margin: 16px 0; }
+.series .cautions { padding: 6px 14px 6px 32px; border-left: 3px solid var(--bad); background: var(--panel); font-size: 14px; }
+.series pre { white-space: pre-wrap; overflow-wrap: anywhere; }
+.series #stores td { white-space: normal; text-align: left; }
+.series #stores th { text-align: left; }
+.series :is(#results, #faults) :is(td, th) { text-align: right; }
+.report.series #faults .wide td:nth-child(n) { min-width: 0; white-space: normal; }
+`;
+
+export function seriesPage({ title, startedAt, load, style, body, footer }: SeriesPage): string {
+  const start = startedAt === undefined ? [] : [`${startedAt.slice(0, 10)} ${startedAt.slice(11, 16)} UTC`];
+  return html`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data:">
+<title>${[title, ...start].join(', ')} · rkv</title>
+<style>${{ html: style + ownStyle }}</style>
+</head>
+<body class="report series">
+<main>
+<header>
+<h1>${title}</h1>
+<p class="load">${[...start, load].join(' · ')}</p>
+</header>
+${body}
+<footer>Made by rkv. ${footer}</footer>
+</main>
+</body>
+</html>
+`.html;
+}
+
+export function list(items: readonly string[], kind = ''): Html {
+  return items.length === 0
+    ? nothing
+    : html`<ul class="${kind}">${items.map((item) => html`<li>${item}</li>`)}</ul>`;
+}

@@ -1,0 +1,39 @@
+// Decides which percentiles of a run's windows can be drawn. A percentile needs at least one operation above it,
+// because it is otherwise the maximum under another name. A quoted number needs ten, but a line shows its own noise.
+import type { Merged } from '../results/merged-windows.js';
+import type { LatencyRow } from '../results/tables.js';
+import { type Sample, windowSamples } from './line-series.js';
+import type { LatencyField } from './theme.js';
+
+const operationsMin: Readonly<Record<LatencyField, number>> = {
+  medianUs: 1,
+  meanUs: 1,
+  p95Us: 20,
+  p99Us: 100,
+  p999Us: 1000,
+  maxUs: 1,
+};
+
+function supports(row: Merged<LatencyRow>, field: LatencyField): boolean {
+  return Math.ceil((row.range?.most ?? row).n) >= operationsMin[field];
+}
+
+/** Whether at least half of the windows with operations support the field. Fewer would give scattered dots. */
+export function isDrawable(rows: readonly Merged<LatencyRow>[], field: LatencyField): boolean {
+  const used = rows.filter(({ n }) => n > 0);
+  return 2 * used.filter((row) => supports(row, field)).length >= used.length;
+}
+
+/** Returns the line of a field, with a gap for each window that has too few operations. */
+export function latencySamples(
+  rows: readonly Merged<LatencyRow>[],
+  field: LatencyField,
+  { onsets, floorUs }: { onsets: readonly number[]; floorUs: number },
+): Sample[] {
+  if (!isDrawable(rows, field)) return [];
+  return windowSamples(
+    rows,
+    (part, row) => (part.n > 0 && supports(row, field) ? Math.max(part[field], floorUs) : null),
+    onsets,
+  );
+}

@@ -1,0 +1,28 @@
+// The plain names of metrics, for readers who do not know the names that flags take.
+
+const names = new Map<string, readonly [long: string, short: string]>([
+  ['rate', ['throughput', 'rate']],
+  ['errors', ['error rate', 'errors']],
+  ['hit_ratio', ['hit ratio', 'hit ratio']],
+  ['bytes_per_second', ['bytes per second', 'bytes/s']],
+  ['store_cpu_us_per_op', ['CPU time per operation', 'CPU/op']],
+  ['client_cpu_us_per_op', ['client CPU time per operation', 'client CPU/op']],
+  ['store_bytes_per_key', ['bytes per key', 'bytes/key']],
+  ['store_rss_bytes', ['resident memory', 'memory']],
+  ['full_outage', ['full outage', 'full outage']],
+]);
+
+/** Turns `get.rate` into `get throughput`, and `p999` into `p99.9 latency`. */
+export function metricName(metric: string): string {
+  const [, scope, statistic = metric] = /^(?:(.*)\.)?([a-z]\w*(?:\.\d+)?)$/s.exec(metric) ?? [];
+  const isLatency = /^(?:p[\d.]+|min|mean|max)$/.test(statistic);
+  const name = isLatency
+    ? `${statistic.replace(/^p99(?=\d)/, 'p99.')} latency`
+    : (names.get(statistic)?.[0] ?? statistic);
+  return scope === undefined ? name : `${scope} ${name}`;
+}
+
+/** Returns a name for a narrow column. */
+export function shortMetricName(metric: string): string {
+  return names.get(metric)?.[1] ?? metric;
+}

@@ -1,0 +1,109 @@
+// Says in a few words which store a run measured, under which load, and what came out. Charts and reports start with this.
+import { counted, formatRate, isSupported, percent } from '../format.js';
+import type { OperationStatistics, Results } from '../schema.js';
+import { isLowerBound } from '../unanswered.js';
+import { formatBytes, formatLatencyMs, formatPercentileMs } from './formats.js';
+
+type Load = Results['config'];
+
+/** Returns a text such as `Valkey 8.1.1`, `new (Redis 7.0.4)` or `redis-sentinel (Redis 7.0.4), 3 nodes`. */
+export function storeText({ store, target, topology, config, versions }: Results): string {
+  const nodeCount = topology?.nodes.length ?? Number(config.cluster?.nodes);
+  const nodes = nodeCount > 1 ? `, ${nodeCount} nodes` : '';
+  const isBundled = target.description.startsWith('bundled cluster');
+  const product = isBundled ? 'rkv' : store?.product;
+  if (!product) return withoutFolders(store?.started ? store.label + nodes : target.description);
+  const named = `${product} ${(isBundled ? versions.rkv : store?.version) ?? ''}`.trim();
+  const label = store?.label ?? config.driver;
+  // A store without a label has the name of its driver, and `redis` would be misleading for Valkey.
+  const isImplied = label === config.driver || product.toLowerCase() === label.toLowerCase();
+  return (isImplied ? named : `${withoutFolders(label)} (${named})`) + nodes;
+}
+
+/** Reduces absolute paths to their last part, because they mean nothing on the reader's machine. */
+function withoutFolders(text: string): string {
+  return text.replace(/(?<=^|[\s(=])(?:file:\/\/|[A-Z]:)?[/\\](?:[^\s/\\]+[/\\])+/g, '');
+}
+
+/** Returns a text such as `90% get, 10% put, 100 B values, 8 workers, closed loop`. A search sets the pace itself. */
+export function loadText(
+  { config }: Pick<Results, 'config'>,
+  { hasPace = true }: { hasPace?: boolean } = {},
+): string {
+  if (config.groups !== undefined)
+    return Object.entries(config.groups)
+      .map(([name, load]) => `${name}: ${groupText(name, load)}`)
+      .join('; ');
+  return [
+    config.workload === undefined ? mixText(config) : `${config.workload} (${mixText(config)})`,
+    ...valuesText(config),
+    counted(config.concurrentWorkers, 'worker'),
+    ...(hasPace ? [paceText(config)] : []),
+  ].join(', ');
+}
+
+function groupText(name: string, load: Load): string {
+  const { delivery, operations } = load;
+  const workers = counted(load.concurrentWorkers, 'worker');
+  if (delivery !== undefined && delivery.from !== name) return `consumes ${delivery.from}, ${workers}`;
+  if (operations.length === 0) return `idle, ${workers}`;
+  return `${delivery?.via ?? mixText(load)}, ${workers}, ${paceText(load)}`;
+}
+
+const mixLengthMax = 60;
+
+function mixText({ operations, order }: Load): string {
+  if (operations.length === 1) return operations[0]!.name;
+  const sum = operations.reduce((total, { weight }) => total + weight, 0);
+  // With a transition matrix, the weights only choose the first operation of a session.
+  const mix = operations
+    .toSorted((a, b) => b.weight - a.weight)
+    .map(({ name, weight }) => (typeof order === 'object' ? name : `${percent(weight / sum)} ${name}`))
+    .join(', ');
+  return mix.length <= mixLengthMax ? mix : `a mix of ${operations.length} operations`;
+}
+
+/** Gives the size only if the load is known to write values, all of one size. */
+function valuesText({ operations, valueGenerator: [kind, size], trace, verify }: Load): string[] {
+  const writes = operations.some(({ name, operation = name, command }) =>
+    command === undefined ? /^(?:put|update|insert)$/.test(operation) : String(command).includes('{value}'),
+  );
+  const isUniform = !trace && !verify && operations.every((one) => one.valueGenerator === undefined);
+  return writes && isUniform && kind === 'fixed_bin' ? [`${formatBytes(Number(size))} values`] : [];
+}
+
+function paceText({ mode, schedule, thinkTime, trace, concurrentWorkers }: Load): string {
+  if (trace !== undefined) return `replay of ${withoutFolders(trace.file)}`;
+  if (mode === 'max')
+    return `closed loop${thinkTime ? ` with ${formatLatencyMs(thinkTime.meanMs)} think time` : ''}`;
+  if (!schedule) return 'open loop';
+  const rates = schedule.profile.spans.flatMap((span) => {
+    if (span.kind === 'sine') return [span.meanRate - span.amplitude, span.meanRate + span.amplitude];
+    return span.kind === 'hold' ? [span.rate] : [span.fromRate, span.toRate];
+  });
+  const ends = new Set([Math.min(...rates), Math.max(...rates)]);
+  const factor = schedule.per === 'worker' ? concurrentWorkers : 1;
+  return `${[...ends].map((rate) => formatRate(rate * factor)).join(' to ')} ops/s offered`;
+}
+
+/** Returns undefined if there are too few operations, and marks a value that unanswered operations would raise. */
+export function quotedPercentile(
+  statistics: OperationStatistics,
+  statistic: 'p50' | 'p99',
+): string | undefined {
+  const times = statistics.responseTimeMs;
+  if (times === null || !isSupported(statistic, times.count)) return undefined;
+  return isLowerBound(statistics, { time: 'response', statistic })
+    ? `≥ ${formatLatencyMs(times[statistic])}`
+    : formatPercentileMs(times[statistic]);
+}
+
+/** Returns a text such as `3,723 ops/s, p50 470 µs, p99 1.36 ms`. */
+export function resultText(statistics: OperationStatistics): string {
+  const percentiles = (['p50', 'p99'] as const).flatMap((name) => {
+    const value = quotedPercentile(statistics, name);
+    return value === undefined ? [] : `${name} ${value}`;
+  });
+  const errors = statistics.failed === 0 ? [] : [counted(statistics.failed, 'error')];
+  return [`${formatRate(statistics.opsPerSecond)} ops/s`, ...percentiles, ...errors].join(', ');
+}
