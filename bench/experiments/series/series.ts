@@ -1,5 +1,7 @@
 import { join } from 'node:path';
+import { ExitCode } from '../../../platform/exit-codes.js';
 import { reasonOfFailure } from '../../../platform/file-failure.js';
+import { RkvError } from '../../../platform/rkv-error.js';
 import { writeWholeFile } from '../../../results/write-whole-file.js';
 import { unwritableFolder } from '../../report/files/index.js';
 import type { RunWatch } from '../../report/live/run-watch.js';
@@ -104,6 +106,11 @@ export class Series {
       strict: choices.strict ?? false,
       note: choices.note ?? (() => {}),
       onWrites: choices.note ?? ((line) => this.announceWrites(run, line)),
+    }).catch((error: unknown) => {
+      // The error of a load thread that died does not say whose it was.
+      if (run.label !== undefined && error instanceof RkvError && error.exitCode === ExitCode.incomplete)
+        error.message = `${run.label}: ${error.message}`;
+      throw error;
     });
     if (outcome === undefined) return undefined;
     subject.checkRun(plan, outcome.results, warn);
