@@ -7,6 +7,7 @@ import yargs, { type Argv } from 'yargs';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { groupsOf } from '../config/client-groups.js';
 import { describeLoad } from '../config/describe-load.js';
+import type { BenchFlags } from '../config/flags.js';
 import { compareCommand } from '../experiments/compare/compare-command.js';
 import { planComparison } from '../experiments/compare/plan-comparison.js';
 import { planSweep } from '../experiments/sweep/plan-sweep.js';
@@ -96,7 +97,7 @@ async function resolve(command: string, words: string[]): Promise<string[]> {
     const { load, repeats, wholeRuns } = await planSweep({ flags, vary: flags.vary } as never);
     return [`method: ${wholeRuns === undefined ? 'runs' : 'slices'}, ${repeats} repeats`, `load: ${load}`];
   }
-  const { plan, found } = await prepareRun(flags.config as string | undefined, flags);
+  const { plan, found } = await prepareRun(flags.config as string | undefined, flags as BenchFlags);
   const writes = groupsOf(plan).map((group) => describeWrites(group.plan, 'the store', found.driver));
   return [...describePlan(plan), ...writes.map((text) => `writes: ${text ?? 'nothing'}`)];
 }

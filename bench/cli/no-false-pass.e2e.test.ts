@@ -69,6 +69,8 @@ const rows: Row[] = [
   },
   {
     name: 'the store dies at the end',
+    // With an endpoint, the final reads open the driver again.
+    config: { endpoint: '127.0.0.1:1' },
     open: "if (isFinalRead) throw new Error('refused')",
     mayPass: [...sessions, ...ofLoad],
     exitCode: 5,
