@@ -16,7 +16,7 @@ export async function bundle(dist) {
   const { output } = await build({
     input: ['bin/main.ts', 'bin/run-cli.ts', ...exportedSources()],
     platform: 'node',
-    external: (name) => !name.startsWith('.') && !isAbsolute(name) && !name.endsWith('.ts'),
+    external: isDependency,
     plugins: [
       { name: 'keep-locations', transform: { filter: { code: 'import.meta.url' }, handler: keepLocation } },
     ],
@@ -35,6 +35,11 @@ export async function bundle(dist) {
     writeFileSync(join(dist, file), `export { ${exports.join(', ')} } from '${chunk}';\n`);
     rmSync(join(dist, `${file}.map`), { force: true });
   }
+}
+
+/** Rolldown supplies the helpers of `@oxc-project/runtime` itself. */
+function isDependency(name) {
+  return !isAbsolute(name) && !/^\.|\.ts$|@oxc-project/.test(name);
 }
 
 function exportedSources() {
