@@ -4,8 +4,11 @@ import { expect, test } from 'vitest';
 import type { Argv, CommandModule, Options } from 'yargs';
 import { commandGroups } from './command-groups.js';
 
+/** The description of each flag and positional argument. */
+type Flags = Map<string, string>;
+
 interface Declared {
-  flags: Map<string, string>;
+  flags: Flags;
   subcommands: CommandModule[];
   examples: string[];
   notes: string[];
@@ -50,37 +53,69 @@ async function declarationsOf({ builder }: CommandModule): Promise<Declared> {
   return declared;
 }
 
-/** `shared` has the flags of `bench run`, which other commands mention instead of repeating. */
+/** Fewer flags than this are easier to read again than to look up. */
+const sharedFlagsMin = 5;
+/** Subcommands that another page describes in full. */
+const subcommandPages: Record<string, string> = { 'rkv admin': 'server-commands.md#admin-commands' };
+
+const listed = (names: string[]) => names.map((name) => `\`${name}\``).join(', ');
+
+/** An alias goes into the row of its flag. */
+function flagTable(flags: Flags): string[] {
+  const mainName = (name: string) => {
+    const target = flags.get(name)!.replace(/^Same as /, '');
+    return flags.has(target) ? target : name;
+  };
+  const names = [...flags.keys()];
+  const rows = names
+    .filter((name) => mainName(name) === name)
+    .map((name) => `| ${listed(names.filter((other) => mainName(other) === name))} | ${flags.get(name)} |`);
+  return rows.length === 0 ? [] : [['| flag | description |', '|---|---|', ...rows].join('\n')];
+}
+
+/** Describes a command's own flags, and links to the earlier command that has most of the others. */
+function flagSections(flags: Flags, earlier: Map<string, Flags>): string[] {
+  const [closest] = [...earlier]
+    .map(([usage, theirs]) => ({
+      usage,
+      same: [...flags.keys()].filter((name) => theirs.get(name) === flags.get(name)),
+      lacking: [...theirs.keys()].filter((name) => name.startsWith('-') && !flags.has(name)),
+    }))
+    .sort((a, b) => b.same.length - a.same.length);
+  if (closest === undefined || closest.same.length < sharedFlagsMin) return flagTable(flags);
+  const { usage, same, lacking } = closest;
+  const link = `[\`${nameOf(usage)}\`](#${usage.replace(/[^\w -]/g, '').replaceAll(' ', '-')})`;
+  const table = flagTable(new Map([...flags].filter(([name]) => !same.includes(name))));
+  const shared =
+    same.length < lacking.length
+      ? `these flags of ${link}: ${listed(same)}`
+      : `the flags of ${link}${lacking.length === 0 ? '' : `, except ${listed(lacking)}`}`;
+  return [...table, `It ${table.length === 0 ? '' : 'also '}takes ${shared}.`];
+}
+
+const nameOf = (usage: string) => usage.replace(/ [<[].*/, '');
+
+/** `earlier` has the flags of each command so far, by its usage. */
 async function sectionsOf(
   module: CommandModule,
   parent: string,
-  shared: Map<string, string>,
+  earlier: Map<string, Flags>,
 ): Promise<string[]> {
   // Hidden aliases have no description.
   if (module.describe === false) return [];
   const usage = `${parent} ${[module.command].flat()[0]}`;
   const { flags, subcommands, examples, notes } = await declarationsOf(module);
-  const same = [...flags].filter(([name, text]) => shared.get(name) === text).map(([name]) => name);
-  const own = [...flags].filter(([name]) => same.length < 10 || !same.includes(name));
-  if (usage === 'rkv bench run') for (const [name, text] of flags) shared.set(name, text);
   const sections = [
     `### \`${usage}\``,
     escaped(`${module.describe}.`.replace(/^./, (first) => first.toUpperCase())),
-    ...(own.length > 0
-      ? [
-          [
-            '| flag | description |',
-            '|---|---|',
-            ...own.map(([name, text]) => `| \`${name}\` | ${text} |`),
-          ].join('\n'),
-        ]
-      : []),
-    ...(same.length < 10 ? [] : ['It also takes the flags of [`rkv bench run`](#rkv-bench-run).']),
+    ...flagSections(flags, earlier),
     ...notes.map((note) => (note.includes('\n') ? `\`\`\`\n${note}\n\`\`\`` : escaped(note))),
     ...(examples.length > 0 ? [`\`\`\`sh\n${examples.join('\n')}\n\`\`\``] : []),
   ];
+  earlier.set(usage, flags);
+  if (usage in subcommandPages) return [...sections, `See [its subcommands](${subcommandPages[usage]}).`];
   for (const subcommand of subcommands)
-    sections.push(...(await sectionsOf(subcommand, usage.replace(/ [<[].*/, ''), shared)));
+    sections.push(...(await sectionsOf(subcommand, nameOf(usage), earlier)));
   return sections;
 }
 
@@ -89,12 +124,12 @@ test('docs/reference/cli.md is current; run "npm run docs" to update it', async 
     '# Command line',
     "This page is generated from the commands' help texts with `npm run docs`.",
   ];
-  const shared = new Map<string, string>();
+  const earlier = new Map<string, Flags>();
   for (const [heading, loaders] of Object.entries(commandGroups)) {
     sections.push(`## ${heading}`);
     for (const load of Object.values(loaders))
-      sections.push(...(await sectionsOf(await load(), 'rkv', shared)));
+      sections.push(...(await sectionsOf(await load(), 'rkv', earlier)));
   }
-  expect(shared.has('--threshold')).toBe(true);
+  expect(earlier.get('rkv bench run')?.has('--threshold')).toBe(true);
   await expect(`${sections.join('\n\n')}\n`).toMatchFileSnapshot('../docs/reference/cli.md');
 });

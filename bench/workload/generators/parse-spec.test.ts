@@ -142,6 +142,9 @@ function tableRow(
 ): string {
   const parameters = (forms as Parameters<typeof expectationOf>[0][][])
     .map((form) => (form.length === 0 ? '-' : form.map((one) => one.name).join(', ')))
-    .join('; ');
+    .reduce((text, form, index, lists) => {
+      const previous = `${lists[index - 1]}, `;
+      return form.startsWith(previous) ? `${text} [${form.slice(previous.length)}]` : `${text}; ${form}`;
+    });
   return `| \`${name}\` | ${parameters} | ${about.replaceAll('|', '\\|')} | \`${describeSpec(example)}\` |`;
 }
