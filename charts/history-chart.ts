@@ -1,13 +1,13 @@
 // Draws one metric across all runs with the same name: a point for each run, and the median of each period
 // between significant changes. Runs are evenly spaced in chronological order, so a month without runs leaves
-// no gap.
+// no gap. Each kind of machine has its own colour, line and periods.
 
 import type { TopLevelSpec } from 'vega-lite';
 import { formatChange } from '../results/findings.js';
 import { counted } from '../results/format.js';
 import type { MetricUnit } from '../results/metrics.js';
 import { countAxis, countEncoding } from './axes.js';
-import { axisTicks, type ChartLayer, type PositionEncoding } from './chart-layer.js';
+import { axisTicks, type ChartLayer, type PositionEncoding, textLayer } from './chart-layer.js';
 import { fitText, textWidth } from './font.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
 import { inkColors, latencySeries } from './theme.js';
@@ -21,14 +21,17 @@ export interface ChartedHistory {
   /** The minimum number of runs needed to detect a change. */
   runsNeeded?: number;
   /** Sorted oldest first. */
-  runs: readonly { startedAt: string; value: number; verdict: string }[];
-  /** `at` is the index of the first run after the change. */
+  runs: readonly { startedAt: string; value: number; verdict: string; machine?: string }[];
+  /** `at` is the index of the first run after the change, which concerns only that run's machine. */
   changes: readonly { at: number; effect: number; finding: 'better' | 'worse' }[];
 }
 
 const lanePx = 18;
 const textSizePx = 11;
 const findingColors = { better: '#188125', worse: inkColors.warning } as const;
+const machineColors = (['median', 'p99', 'mean', 'max', 'p95'] as const).map(
+  (name) => latencySeries[name].color,
+);
 /** The minimum distance between date labels. */
 const datePx = 110;
 
@@ -42,10 +45,16 @@ export function historyChart(history: ChartedHistory): TopLevelSpec {
   const frame = {
     title: `${metric} of ${name}`,
     run: { line, warning: null },
-    lanesPx: changes.length === 0 ? 0 : lanePx,
+    lanesPx: lanePx * (Math.min(1, changes.length) + legendOf(runs).length),
     rightPx: 30,
   };
   return framedChart(frame, (area) => plot(history, area));
+}
+
+/** Returns the machines that the chart names. A single one needs no name, and the colours run out after a few. */
+function legendOf(runs: ChartedHistory['runs']): string[] {
+  const machines = [...new Set(runs.flatMap(({ machine }) => machine ?? []).reverse())];
+  return machines.length > 1 ? machines.slice(0, machineColors.length) : [];
 }
 
 function plot({ runs, changes, unit }: ChartedHistory, area: FrameArea): FramedPlot {
@@ -59,41 +68,61 @@ function plot({ runs, changes, unit }: ChartedHistory, area: FrameArea): FramedP
     area,
   );
   const x = runEncoding(runs, area.widthPx);
+  const legend = legendOf(runs);
   const points = runs.map(({ verdict }, run) => ({ run, value: values[run]!, isValid: verdict === 'VALID' }));
-  const ends = [0, ...changes.map(({ at }) => at), runs.length];
-  const levels = ends.slice(1).map((to, i) => {
-    const from = ends[i]!;
-    const sorted = values.slice(from, to).sort((a, b) => a - b);
-    const value = (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
-    return { run: from - 0.5, to: to - 0.5, value };
-  });
-  const color = { value: latencySeries.median.color };
-  return {
-    layers: [
+  const series = [...new Set(runs.map(({ machine }) => machine))].flatMap((machine = ''): ChartLayer[] => {
+    const own = points.filter(({ run }) => (runs[run]!.machine ?? '') === machine);
+    const color = {
+      value: machineColors[legend.length === 0 ? 0 : legend.indexOf(machine)] ?? inkColors.quiet,
+    };
+    const fill = { condition: { test: 'datum.isValid', value: color.value }, value: inkColors.paper };
+    return [
       {
-        data: { values: levels },
+        data: { values: levelsOf(own, changes) },
         mark: { type: 'rule', strokeWidth: 6, opacity: 0.22 },
         encoding: { x, x2: { field: 'to' }, y, color },
       },
       {
-        data: { values: points },
+        data: { values: own },
         mark: { type: 'line', strokeWidth: 1, opacity: 0.5 },
         encoding: { x, y, color },
       },
       {
-        data: { values: points },
+        data: { values: own },
         mark: { type: 'point', size: runs.length > 100 ? 14 : 42, opacity: 1, strokeWidth: 1.5 },
-        encoding: {
-          x,
-          y,
-          color,
-          fill: { condition: { test: 'datum.isValid', value: color.value }, value: inkColors.paper },
-        },
+        encoding: { x, y, color, fill },
       },
-      ...changeLayers(changes, x, { runs: runs.length, widthPx: area.widthPx }),
-    ],
+    ];
+  });
+  const names = legend.map((machine, index) =>
+    textLayer({
+      text: fitText(machine, area.widthPx, { sizePx: textSizePx }),
+      xPx: 0,
+      yPx: -lanePx * (Math.min(1, changes.length) + legend.length - index - 0.5),
+      sizePx: textSizePx,
+      color: machineColors[index]!,
+    }),
+  );
+  return {
+    layers: [...series, ...names, ...changeLayers(changes, x, { runs: runs.length, widthPx: area.widthPx })],
     isEmpty: runs.length === 0,
   };
+}
+
+/** Returns the median of each period between the changes at these points. */
+function levelsOf(
+  points: readonly { run: number; value: number }[],
+  changes: ChartedHistory['changes'],
+): { run: number; to: number; value: number }[] {
+  const starts = [...points.keys()].filter(
+    (index) => index === 0 || changes.some(({ at }) => at === points[index]!.run),
+  );
+  return starts.map((from, index) => {
+    const period = points.slice(from, starts[index + 1]);
+    const sorted = period.map(({ value }) => value).sort((a, b) => a - b);
+    const value = (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
+    return { run: period[0]!.run - 0.5, to: period.at(-1)!.run + 0.5, value };
+  });
 }
 
 function unitFor(unit: ChartedHistory['unit'], most: number): { factor: number; title: string } {

@@ -2,126 +2,129 @@
 // so it cannot catch a regression in the first run that shows it. The newest run is therefore also checked
 // separately.
 import type { Check } from '../../../results/checks.js';
-import { formatChange } from '../../../results/findings.js';
-import { counted, percent } from '../../../results/format.js';
+import { percent } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
-import { comparisonBlocker, isDead, unusableReason } from '../../judge/evidence.js';
-import { changePoints, isHigherBetter, type Metric, mean } from '../../statistics/index.js';
+import { isDead, unusableReason } from '../../judge/evidence.js';
+import { changePoints, mean, metricValue } from '../../statistics/index.js';
+import { omitsDeliveries } from '../../statistics/metric.js';
 import { errorCounts, isErrorJump } from '../compare/compare-errors.js';
-import { defaultMargin } from '../compare/comparison.js';
+import { clearlyWorse, detailsOf, worseText } from '../series/clearly-worse.js';
+import { ownChecks } from '../series/own-checks.js';
+import { lessWork, workOf } from '../series/same-work.js';
+import { acceptAdvice, type Judgement, judgeTrend, type TrendRules } from './judge-trend.js';
+import { machineOf, type Trend } from './trend.js';
 
-interface HistoryEvidence {
-  /** Every run with this name, oldest first, including invalid runs. */
-  readonly all: readonly Results[];
-  /** The valid runs that measured the metric, and its value in each of them. */
-  readonly valid: readonly Results[];
-  readonly values: readonly number[];
-  readonly changes: readonly { at: number; finding: 'better' | 'worse'; effect: number }[];
-  readonly metric: Metric;
-  readonly confidence: number;
-  readonly runsNeeded: number;
+interface HistoryEvidence extends TrendRules {
+  readonly trends: readonly Trend[];
   readonly unreadable: readonly string[];
 }
 
-type HistoryCheck = Pick<Check, 'name' | 'outcome' | 'reason'>;
-type Judgement = Omit<HistoryCheck, 'name'>;
-
-/**
- * The newest run is an outlier if it is this many standard deviations worse than the best quartile of the
- * runs since the last change.
- */
-const outlierDeviations = 4;
-/** A run that is worse by more than this fraction is an outlier, however noisy the history is. */
-const outlierChangeMax = 0.5;
+type HistoryCheck = Pick<Check, 'name' | 'outcome' | 'reason'> & { readonly required?: false };
 
 export function historyChecks(evidence: HistoryEvidence): HistoryCheck[] {
+  const newest = evidence.all.at(-1);
+  if (newest === undefined)
+    return [{ name: 'newest run', outcome: 'inconclusive', reason: 'there are no runs' }];
   return [
-    { name: 'newest run', ...judgeNewestRun(evidence) },
-    { name: `${evidence.metric.name} trend`, ...judgeTrend(evidence) },
+    { name: 'newest run', ...judgeNewestRun(newest, evidence) },
+    ...trendChecks(newest, evidence),
     { name: 'error rate', ...judgeErrors(evidence) },
   ];
 }
 
-function judgeNewestRun({ all, valid, metric, unreadable }: HistoryEvidence): Judgement {
-  const newest = all.at(-1);
-  if (newest === undefined) return { outcome: 'inconclusive', reason: 'there are no runs' };
+function judgeNewestRun(newest: Results, evidence: HistoryEvidence): Judgement {
+  const { metric, unreadable } = evidence;
   const run = `run ${newest.run.id}`;
   if (isDead(newest)) return { outcome: 'failed', reason: `every operation failed in ${run}` };
-  const [broken] = newest.verification?.broken ?? [];
-  if (broken !== undefined) return { outcome: 'failed', reason: `${run} violated the guarantee ${broken}` };
+  const own = (wanted: Check['outcome']): string | undefined => {
+    const check = ownChecks([], [newest]).find(({ outcome }) => outcome === wanted);
+    return check && `${run} did not pass ${check.name}: ${check.reason}`;
+  };
+  const failure = own('failed') ?? shortfallOf(newest, evidence);
+  if (failure !== undefined) return { outcome: 'failed', reason: failure };
+  const value = metricValue(newest, metric);
   const flaw =
     unusableReason([newest]) ??
-    (valid.at(-1) === newest ? undefined : `${run} has no value of ${metric.name}`) ??
+    own('inconclusive') ??
+    (typeof value === 'number'
+      ? undefined
+      : `${run} has no value of ${metric.name}${value ? `: ${value}` : ''}`) ??
     (unreadable[0] && `cannot read ${unreadable[0]}; remove that folder if it is not part of this history`);
   return flaw === undefined
     ? { outcome: 'passed', reason: `${run} is usable` }
     : { outcome: 'inconclusive', reason: flaw };
 }
 
-function judgeTrend(evidence: HistoryEvidence): Judgement {
-  const { values, changes, metric, runsNeeded } = evidence;
-  const latest = changes.at(-1);
-  const level = values.slice(latest?.at ?? 0);
-  const runs = `the last ${counted(level.length, 'run')}`;
-  if (latest?.finding === 'worse') {
-    const reason = `worse in ${runs}, ${formatChange(latest.effect)}`;
-    const excuse = blockerAt(evidence, { from: changes.at(-2)?.at ?? 0, at: latest.at }, 'worse');
-    return excuse === undefined
-      ? { outcome: 'failed', reason }
-      : { outcome: 'inconclusive', reason: `${reason}, but ${excuse}` };
-  }
-  // The latest change may be a small improvement that follows a large regression, so use the net effect of
-  // all changes from the last regression on.
-  const regression = changes.findLastIndex(({ finding }) => finding === 'worse');
-  const net =
-    regression < 0 ? 0 : changes.slice(regression).reduce((ratio, { effect }) => ratio * (1 + effect), 1) - 1;
-  if ((isHigherBetter(metric) ? -net : net) > defaultMargin)
-    return {
-      outcome: 'inconclusive',
-      reason: `improved, but still at ${formatChange(net)} since the last regression`,
-    };
-  if (values.length < runsNeeded)
-    return {
-      outcome: 'inconclusive',
-      reason: `too few runs to detect a change; at least ${runsNeeded} are needed`,
-    };
-  const flaw = blockerAt(evidence, { from: latest?.at ?? 0, at: values.length - 1 }, 'no worse');
-  if (flaw !== undefined) return { outcome: 'inconclusive', reason: flaw };
-  // Skip the outlier test for error rates, because it uses ratios and an error rate can be zero.
-  // `judgeErrors` checks the newest error rate instead.
-  const outlier = metric.statistic === 'errors' ? undefined : outlierChange(level, metric);
-  if (outlier === undefined) return { outcome: 'passed', reason: `no significant change in ${runs}` };
-  const reason = `the newest run is at ${formatChange(outlier)} from the usual level; more runs will show whether that lasts`;
-  return { outcome: 'inconclusive', reason };
-}
-
-/** Compares the runs from `at` on with those between `from` and `at`, and describes a flaw that blocks the claim. */
-function blockerAt(
-  { valid, values, metric }: HistoryEvidence,
-  { from, at }: { from: number; at: number },
-  is: 'worse' | 'no worse',
-): string | undefined {
-  const tolerance = is === 'worse' ? 0 : defaultMargin;
-  const sizes = { baseline: mean(values.slice(from, at)), candidate: mean(values.slice(at)), tolerance };
-  return comparisonBlocker(valid.slice(from, at), valid.slice(at), { metric, is, sizes });
-}
+const referenceRuns = 8;
 
 /**
- * Returns the relative change of the last value if it is worse than noise can explain. The baseline is the
- * best quartile of the values, and noise is estimated from the differences between consecutive values. A
- * recent shift that is not yet significant therefore distorts neither estimate.
+ * Returns the sets of runs that the newest run is held against: the first ones, so that a lasting defect does not
+ * become the norm, and the latest ones, so that an improvement is kept. They are usable and have the same load.
  */
-function outlierChange(values: readonly number[], metric: Metric): number | undefined {
-  const sign = isHigherBetter(metric) ? -1 : 1;
-  const costs = values.map((value) => sign * Math.log(Math.max(value, Number.MIN_VALUE)));
-  const quantile = (all: readonly number[], share: number): number =>
-    all.toSorted((a, b) => a - b)[Math.floor((all.length - 1) * share)]!;
-  // For normal noise, the median absolute difference of two values is 0.95 standard deviations.
-  const steps = costs.slice(1).map((cost, index) => Math.abs(cost - costs[index]!));
-  const noise = outlierDeviations * (quantile(steps, 0.5) / 0.95);
-  const allowed = Math.min(Math.max(noise, Math.log1p(defaultMargin)), Math.log1p(outlierChangeMax));
-  const excess = costs.at(-1)! - quantile(costs, 0.25);
-  return excess > allowed ? Math.expm1(sign * excess) : undefined;
+function referencesOf(newest: Results, candidates: readonly Results[]): Results[][] {
+  const { dataHash } = workOf(newest);
+  const runs = candidates.filter(
+    (run) => workOf(run).dataHash === dataHash && unusableReason([run]) === undefined,
+  );
+  if (runs.length === 0) return [];
+  return [runs.slice(0, Math.min(referenceRuns, Math.ceil(runs.length / 2))), runs.slice(-referenceRuns)];
+}
+
+/** What a store returns does not depend on the machine, so the runs of all machines count. */
+function shortfallOf(newest: Results, { all, metric }: HistoryEvidence): string | undefined {
+  const allowsMisses = metric.statistic === 'hit_ratio';
+  const references = referencesOf(newest, all.slice(0, -1));
+  // The first run alone reveals a defect that began so early that most of the first runs have it.
+  const [less] = [...references, references[0]?.slice(0, 1) ?? []].flatMap(
+    (runs) => lessWork(runs.map(workOf), [workOf(newest)], { allowsMisses }) ?? [],
+  );
+  return less && `the store returned less than in earlier runs: ${less}; ${acceptAdvice(newest)}`;
+}
+
+/** The newest run's machine decides. Another one can add a failure or a warning, but only while it is still in use. */
+function trendChecks(newest: Results, evidence: HistoryEvidence): HistoryCheck[] {
+  const { all, trends, metric, runsNeeded } = evidence;
+  const inUse = all.slice(-runsNeeded).map(machineOf);
+  const name = `${metric.name} trend${omitsDeliveries(newest, metric) ? ' of the requests' : ''}`;
+  return trends.toReversed().flatMap((trend, index): HistoryCheck[] => {
+    const check = {
+      name: trends.length > 1 ? `${name} on ${trend.machine}` : name,
+      ...judgeTrend(trend, evidence),
+    };
+    if (index === 0) return [check];
+    if (check.outcome === 'passed' || !inUse.includes(trend.machine) || trend.runs.length < runsNeeded)
+      return [];
+    return [check.outcome === 'failed' ? check : { ...check, required: false }];
+  });
+}
+
+/** One stall of the machine decides these in a single run, so they are named only if the run before agrees. */
+const farTails = ['p999', 'max'];
+
+/** Returns a failed check for everything but the chosen metric in which the newest run is clearly worse. */
+export function ungatedHistoryChecks({
+  all,
+  trends,
+  metric,
+  confidence,
+  tolerance,
+}: HistoryEvidence): HistoryCheck[] {
+  const runs = trends.at(-1)?.runs ?? [];
+  const newest = runs.at(-1);
+  if (newest === undefined || newest !== all.at(-1)) return [];
+  const found = referencesOf(newest, runs.slice(0, -1)).flatMap((reference, _, { length }) => {
+    const rules = { confidence: 1 - (1 - confidence) / length, tolerance, skipped: [metric.name] };
+    const usual = reference.map(detailsOf);
+    const [before, now] = runs.slice(-2).map((run) => clearlyWorse(usual, [detailsOf(run)], rules));
+    return now!.filter(
+      ({ metric: { name } }) => !farTails.includes(name) || before!.some((one) => one.metric.name === name),
+    );
+  });
+  return [...new Map(found.map((worse) => [worse.metric.name, worse]))].map(([name, worse]) => ({
+    name,
+    outcome: 'failed',
+    reason: `worse in the newest run, ${worseText(worse)}; to gate on it, also check the history with --metric ${name}`,
+  }));
 }
 
 /** Checks for a rise in errors, regardless of which metric was chosen. */

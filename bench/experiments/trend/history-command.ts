@@ -1,6 +1,6 @@
 // `rkv bench history`: shows a metric over all runs with the same name, and marks statistically significant
 // changes.
-import { basename } from 'node:path';
+import { basename, resolve } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { runFlags } from '../../config/flags.js';
@@ -15,6 +15,8 @@ interface HistoryArguments {
   results: string;
   metric: string;
   confidence: string;
+  tolerance?: string | undefined;
+  since?: string | undefined;
   limit: string;
   chart?: string | undefined;
   json: boolean;
@@ -46,6 +48,15 @@ function options(yargs: Argv): Argv {
       default: '0.95',
       describe: 'Confidence level of the change detection, from 0.5 to 0.99',
     })
+    .option('tolerance', {
+      ...text,
+      describe:
+        'Regression from the best earlier level that still passes, such as 5% (default: any significant one fails)',
+    })
+    .option('since', {
+      ...text,
+      describe: 'Accept this run as the new normal, and start there: its ID, a prefix of it, or its folder',
+    })
     .option('limit', {
       ...text,
       default: '40',
@@ -56,8 +67,7 @@ function options(yargs: Argv): Argv {
     .option('strict', {
       type: 'boolean',
       default: false,
-      describe:
-        'Exit with 4 if the latest change is for the worse, and with 5 if the history is inconclusive',
+      describe: 'Exit with 4 after a regression or a failed run, and with 5 if the history is inconclusive',
     })
     .example('$0 bench run --name nightly', 'Run this every night')
     .example('$0 bench history nightly --metric get.p99 --chart nightly.png', 'Show the trend');
@@ -72,6 +82,8 @@ async function show(given: HistoryArguments): Promise<void> {
     example: '0.95',
   });
   const limit = reader.number(given.limit, '--limit', { min: 0, max: 1e9, isWhole: true, example: '40' });
+  const tolerance =
+    given.tolerance === undefined ? undefined : reader.percentage(given.tolerance, '--tolerance');
   reader.done();
   const { runs, damaged, unfinished } = await readRuns(given.results, { nested: true });
   const name = given.name ?? runs.find(({ results }) => results.run.name !== undefined)?.results.run.name;
@@ -84,7 +96,7 @@ async function show(given: HistoryArguments): Promise<void> {
   const history = historyOf(
     own.map(({ results }) => results),
     metric,
-    { name, confidence, strict: given.strict, unreadable },
+    { name, confidence, tolerance, since: acceptedIndex(given.since, own), strict: given.strict, unreadable },
   );
   process.exitCode = history.conclusion.exitCode;
   if (given.json) console.log(JSON.stringify(history, null, 2));
@@ -94,6 +106,17 @@ async function show(given: HistoryArguments): Promise<void> {
   if (given.chart === undefined) return;
   const { drawHistory } = await import('../../../charts/index.js');
   await drawHistory({ ...history, unit: unitOf(metric.statistic) }, given.chart);
+}
+
+/** Of several runs that match a prefix, such as a date, the first is accepted. */
+function acceptedIndex(text: string | undefined, runs: readonly StoredRun[]): number | undefined {
+  if (text === undefined) return undefined;
+  const index = runs.findIndex(
+    ({ folder, results }) => results.run.id.startsWith(text) || resolve(folder) === resolve(text),
+  );
+  if (index >= 0 && text !== '') return index;
+  const message = `"${text}" is not a run of this history; give the ID of one, such as ${runs.at(-1)!.results.run.id}`;
+  throw new ConfigurationError([{ path: '--since', message }]);
 }
 
 function noRuns({ name, results }: HistoryArguments, runs: readonly StoredRun[]): ConfigurationError {

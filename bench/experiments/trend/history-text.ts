@@ -14,28 +14,37 @@ const eighths = ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'];
 
 /** Draws bars for the newest `shown` runs. Earlier changes are still listed. */
 export function historyText(history: History, shown: number): string {
-  const { name, metric, runs, changes, confidence, leftOut, conclusion } = history;
+  const { name, metric, runs, changes, confidence, leftOut, since, conclusion } = history;
   const { statistic } = parseMetric(metric) as Metric;
   const first = Math.max(0, runs.length - shown);
   const texts = runs.map((run) => formatMetricOf(run.value, statistic, run.tooFewOperations));
   const width = Math.max(0, ...texts.slice(first).map(({ length }) => length));
   const top = Math.max(...runs.slice(first).map(({ value }) => value));
-  const lines = runs.flatMap((run, index) => {
+  const linesByRun = runs.map((run, index) => {
     const change = changes.find(({ at }) => at === index);
     const marked = change === undefined ? [] : changeLines(change, startText(run.startedAt));
     if (index < first) return marked;
     const verdict = run.verdict === 'VALID' ? '' : `  ${run.verdict}`;
+    const outcome = run.outcome === 'passed' ? '' : `  ${run.outcome.toUpperCase()}`;
     const cells = [
       startText(run.startedAt),
       texts[index]!.padStart(width),
       bar(run.value / top).padEnd(barWidth),
     ];
-    return [...marked, `  ${cells.join('  ')}  ${run.id}${verdict}`];
+    return [...marked, `  ${cells.join('  ')}  ${run.id}${verdict}${outcome}`];
+  });
+  const machines = [...new Set(runs.map(({ machine }) => machine))];
+  const lines = machines.flatMap((machine) => {
+    const own = linesByRun.filter((_, index) => runs[index]!.machine === machine).flat();
+    return machines.length > 1 && own.length > 0 ? ['', `On ${plainText(machine)}:`, ...own] : own;
   });
   const isGate = conclusion.checks.some(({ required }) => required);
+  const ungated = conclusion.checks.filter(({ required }) => isGate && !required);
   return [
-    ...(isGate ? [headlineLine(conclusion), ''] : []),
-    pc.bold(`${metric} of ${plainText(name)}, ${counted(runs.length, 'run')}`),
+    ...(isGate ? [headlineLine(conclusion), ...checkLines(ungated), ''] : []),
+    pc.bold(
+      `${metric} of ${plainText(name)}, ${counted(runs.length, 'run')}${since === undefined ? '' : ` since ${plainText(since)}`}`,
+    ),
     ...(first === 0 ? [] : [`  ${counted(first, 'older run')} not shown; --limit 0 shows all`]),
     ...lines,
     '',
@@ -43,7 +52,7 @@ export function historyText(history: History, shown: number): string {
       ? []
       : [`${counted(changes.length, 'significant change')} at ${levelText(confidence)} confidence.`]),
     ...(leftOut === 0 ? [] : [`Skipped ${counted(leftOut, 'run')}: INVALID, or without ${metric}.`]),
-    ...checkLines(conclusion.checks),
+    ...checkLines(conclusion.checks.filter((check) => !ungated.includes(check))),
   ].join('\n');
 }
 

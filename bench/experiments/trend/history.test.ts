@@ -73,6 +73,49 @@ describe('as a gate', () => {
     expect(historyText(history, 5).split('\n')[0]).toContain(history.conclusion.headline);
   });
 
+  const on = (cpu: string, all: Results[]): Results[] =>
+    all.map((run) => ({ ...run, machine: { ...run.machine, cpu } }));
+  const quiet = (...parts: [count: number, p99: number][]): Results[] => {
+    const random = new Xoshiro128([7, 8, 9]);
+    return parts.flatMap(([count, p99]) => noisyRuns(random, count, { p99 }, 0.0005));
+  };
+  const mixed = (fast: Results[], slow: Results[]): Results[] =>
+    on('Fast', fast).flatMap((run, index) => [on('Slow', slow)[index]!, run]);
+  const missedThreshold = syntheticRun(
+    {},
+    {
+      conclusion: undefined,
+      thresholds: [{ threshold: 'p50 < 1us', passed: false, value: 1, measured: '1 ms' }],
+    },
+  );
+
+  // biome-ignore format: one row per case
+  test.each<[string, Results[], { tolerance?: number; since?: number }, RegExp]>([
+    ['two steady machines', mixed(quiet([10, 5]), quiet([10, 7])), {}, /^PASSED.*on Fast/],
+    ['a regression on both machines', mixed(quiet([6, 5], [6, 6]), quiet([6, 7], [6, 8.4])), {}, /^FAILED.*on Fast.*\+20%/],
+    ['a regression on the other machine', mixed(quiet([12, 5]), quiet([6, 7], [6, 9])), {}, /^FAILED.*on Slow/],
+    ['an outlier on the other machine', mixed(quiet([10, 5]), quiet([9, 7], [1, 9])), {}, /^PASSED.*warning.*on Slow/],
+    ['a regression on a retired machine', [...on('Old', quiet([6, 1], [6, 2])), ...quiet([10, 5])], {}, /^PASSED/],
+    ['a new machine', [...quiet([12, 5]), ...on('New', quiet([2, 3]))], {}, /^INCONCLUSIVE.*on New.*too few/],
+    ['a tiny change', quiet([6, 5], [6, 5.05]), {}, /^FAILED/],
+    ['a tiny change with a tolerance', quiet([6, 5], [6, 5.05]), { tolerance: 0.02 }, /^PASSED/],
+    ['small steps that add up', quiet([10, 5], [10, 5.2], [10, 5.4]), { tolerance: 0.05 }, /^FAILED.*beyond/],
+    ['a partly fixed regression', quiet([10, 5], [10, 9], [10, 6]), { tolerance: 0.05 }, /^FAILED/],
+    ['a new step on top of a tolerated one', quiet([10, 5], [10, 5.2], [1, 5.4]), { tolerance: 0.05 }, /^INCONCLUSIVE/],
+    ['a new step within the tolerance', quiet([12, 5], [1, 6]), { tolerance: 0.3 }, /^PASSED/],
+    ['a regression that was just accepted', quiet([10, 5], [4, 9]), { since: 10 }, /^PASSED/],
+    ['a regression after the accepted run', quiet([10, 5], [1, 9], [6, 12]), { since: 10 }, /^INCONCLUSIVE/],
+    ['a lasting regression right after it', quiet([10, 5], [1, 9], [30, 12]), { since: 10 }, /^INCONCLUSIVE/],
+    ['a first run on another machine after it', mixed(quiet([10, 5], [1, 50]), quiet([11, 7])), { since: 20 }, /^INCONCLUSIVE/],
+    ['a failed check in the newest run', [...quiet([12, 5]), missedThreshold], {}, /^FAILED.*p50 < 1us/],
+    ['a failed check in an old run', [missedThreshold, ...quiet([12, 5])], {}, /^PASSED/],
+    ['misses that have lasted', series([2, {}], [30, { missing: 50_000 }]), {}, /^FAILED.*missed 50%/],
+    ['accepted misses', series([9, {}], [3, { missing: 50_000 }]), { since: 11 }, /^PASSED/],
+    ['a worse metric outside the gate', series([12, {}], [1, { p50: 3 }]), {}, /^PASSED.*warning: p50/],
+  ])('%s', (_, all, given, headline) => {
+    expect(historyOf(all, p99, { ...strict, ...given }).conclusion.headline).toMatch(headline);
+  });
+
   test('a doubled latency never passes, wherever it starts after the third run', () => {
     for (const total of [8, 9, 10, 12])
       for (let good = 3; good < total; good++) {
@@ -98,5 +141,8 @@ describe('as a gate', () => {
       historyOf(noisyRuns(random, 20, {}, 0.04), p99, strict),
     );
     expect(outcomes.filter(({ conclusion }) => conclusion.outcome === 'passed').length).toBeGreaterThan(180);
+    expect(outcomes.filter(({ conclusion }) => conclusion.headline.includes('warning')).length).toBeLessThan(
+      6,
+    );
   });
 });

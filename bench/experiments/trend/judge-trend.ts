@@ -1,0 +1,169 @@
+// Decides whether a metric has become worse on one kind of machine. A level is the runs between two significant changes.
+import type { Check } from '../../../results/checks.js';
+import { formatChange } from '../../../results/findings.js';
+import { counted, percent } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
+import { comparisonBlocker } from '../../judge/evidence.js';
+import { isHigherBetter, type Metric, mean } from '../../statistics/index.js';
+import { defaultMargin } from '../compare/comparison.js';
+import { type Trend, typicalShift, valuesOn } from './trend.js';
+
+export interface TrendRules {
+  /** Every run of the history, oldest first, including invalid runs. */
+  readonly all: readonly Results[];
+  /** The runs before the accepted one. */
+  readonly earlier: readonly Results[];
+  readonly metric: Metric;
+  readonly confidence: number;
+  readonly tolerance: number | undefined;
+  readonly runsNeeded: number;
+}
+
+export type Judgement = Pick<Check, 'outcome' | 'reason'>;
+type Level = Pick<Trend, 'runs' | 'values'>;
+
+/** The newest run is an outlier if it is this many standard deviations worse than the best quartile of a level. */
+const outlierDeviations = 4;
+/** A run that is worse by more than this fraction is an outlier, however noisy the history is. */
+const outlierChangeMax = 0.5;
+
+export function acceptAdvice({ run }: Results): string {
+  return `to accept that, use --since ${run.id}`;
+}
+
+export function judgeTrend(trend: Trend, rules: TrendRules): Judgement {
+  const levels = [0, ...trend.changes.map(({ at }) => at)].map((from, index, starts) =>
+    partOf(trend, from, starts[index + 1]),
+  );
+  const current = levels.at(-1)!;
+  if (rules.tolerance === undefined)
+    return judgeLatestChange(trend, levels, rules) ?? judgeNewest(trend, current, current, rules);
+  // The tolerance counts from the best level, so that small steps add up.
+  const typicalCost = ({ values }: Level): number => quantile(costsOf(values, rules.metric), 0.5);
+  const best = levels.reduce((a, b) => (typicalCost(b) <= typicalCost(a) ? b : a));
+  return judgeDistance(best, current, rules) ?? judgeNewest(trend, best, current, rules);
+}
+
+function judgeLatestChange(
+  { changes }: Trend,
+  levels: readonly Level[],
+  rules: TrendRules,
+): Judgement | undefined {
+  const latest = changes.at(-1);
+  if (latest?.finding === 'worse')
+    return regression(levels.at(-2)!, levels.at(-1)!, formatChange(latest.effect), rules);
+  // The latest change may be a small improvement that follows a large regression, so use the net effect of
+  // all changes from the last regression on.
+  const from = changes.findLastIndex(({ finding }) => finding === 'worse');
+  const net = from < 0 ? 0 : changes.slice(from).reduce((ratio, { effect }) => ratio * (1 + effect), 1) - 1;
+  if (signOf(rules.metric) * net <= defaultMargin) return undefined;
+  return {
+    outcome: 'inconclusive',
+    reason: `improved, but still at ${formatChange(net)} since the last regression`,
+  };
+}
+
+function judgeDistance(best: Level, current: Level, rules: TrendRules): Judgement | undefined {
+  if (best === current) return undefined;
+  const { metric, confidence, tolerance = 0 } = rules;
+  const { effect, interval } = typicalShift(best.values, current.values, confidence);
+  const ends = Number.isFinite(interval.high) ? [interval.low, interval.high] : [effect];
+  const beyond = ends.filter((end) => signOf(metric) * end > tolerance).length;
+  if (beyond === 0) return undefined;
+  const [change, limit] = [
+    `${formatChange(effect)} from the best level`,
+    `the tolerance of ${percent(tolerance)}`,
+  ];
+  if (beyond === ends.length) return regression(best, current, `${change}, beyond ${limit}`, rules);
+  return {
+    outcome: 'inconclusive',
+    reason: `${change}; more runs will show whether that is beyond ${limit}`,
+  };
+}
+
+function regression(before: Level, after: Level, change: string, rules: TrendRules): Judgement {
+  const reason = `worse in the last ${counted(after.runs.length, 'run')}, ${change}`;
+  const excuse = blockerOf(before, after, 'worse', rules);
+  return excuse === undefined
+    ? { outcome: 'failed', reason: `${reason}; ${acceptAdvice(after.runs[0]!)}` }
+    : { outcome: 'inconclusive', reason: `${reason}, but ${excuse}` };
+}
+
+/** A change becomes significant only after several runs, so the newest run is also held against `usual`. */
+function judgeNewest(trend: Trend, usual: Level, current: Level, rules: TrendRules): Judgement {
+  const { all, earlier, metric, runsNeeded } = rules;
+  const before = valuesOn(trend.machine, earlier, metric).values;
+  const hasReference = trend.runs.length > 1 || trend.runs[0] === all[0];
+  if (!hasReference || before.length + trend.values.length < runsNeeded) {
+    const needed = Math.max(2, runsNeeded - before.length);
+    return {
+      outcome: 'inconclusive',
+      reason: `too few runs to detect a change; at least ${needed} are needed`,
+    };
+  }
+  if (trend.runs.length === 1) return { outcome: 'passed', reason: 'the newest run is the accepted one' };
+  const flaw = blockerOf(partOf(current, 0, -1), partOf(current, -1), 'no worse', rules);
+  if (flaw !== undefined) return { outcome: 'inconclusive', reason: flaw };
+  const isYoung = trend.runs.length < runsNeeded;
+  const allowed = allowedCost([...(isYoung ? before.slice(-2 * runsNeeded) : []), ...current.values], rules);
+  const costs = costsOf(trend.values, metric);
+  // One run is never a level, so only this reveals a regression right after the accepted run.
+  const accepted = earlier.length > 0 ? costs[0]! : Number.POSITIVE_INFINITY;
+  const excess = costs.at(-1)! - Math.min(accepted, quantile(costsOf(usual.values, metric), 0.25));
+  const changeOf = (cost: number): string => formatChange(Math.expm1(signOf(metric) * cost));
+  // An error rate can be zero, which has no ratio. Another check covers the newest error rate.
+  if (excess > allowed && metric.statistic !== 'errors') {
+    const reason = `the newest run is at ${changeOf(excess)} from the ${earlier.length > 0 ? 'accepted' : 'usual'} level; more runs will show whether that lasts`;
+    return { outcome: 'inconclusive', reason };
+  }
+  const steady = `no significant change in the last ${counted(current.runs.length, 'run')}`;
+  const young = `within ${changeOf(allowed)} of the accepted level; a smaller change shows after ${runsNeeded} runs`;
+  const tolerated =
+    usual === current ? '' : `, which are within ${percent(rules.tolerance!)} of the best level`;
+  return { outcome: 'passed', reason: isYoung ? young : steady + tolerated };
+}
+
+/**
+ * Returns how much worse one run may be. Noise is estimated from the differences between consecutive values, so a
+ * recent shift that is not yet significant does not distort it.
+ */
+function allowedCost(values: readonly number[], { metric, tolerance }: TrendRules): number {
+  const costs = costsOf(values, metric);
+  const steps = costs.slice(1).map((cost, index) => Math.abs(cost - costs[index]!));
+  // For normal noise, the median absolute difference of two values is 0.95 standard deviations.
+  const noise = outlierDeviations * (quantile(steps, 0.5) / 0.95);
+  const margin =
+    tolerance === undefined
+      ? Math.log1p(defaultMargin)
+      : costsOf([1 + signOf(metric) * tolerance], metric)[0]!;
+  return Math.max(margin, Math.min(noise, Math.log1p(outlierChangeMax)));
+}
+
+/** Describes a flaw of the runs that blocks the claim. */
+function blockerOf(
+  before: Level,
+  after: Level,
+  is: 'worse' | 'no worse',
+  rules: TrendRules,
+): string | undefined {
+  const { metric, tolerance = is === 'worse' ? 0 : defaultMargin } = rules;
+  const sizes = { baseline: mean(before.values), candidate: mean(after.values), tolerance };
+  return comparisonBlocker(before.runs, after.runs, { metric, is, sizes });
+}
+
+function partOf({ runs, values }: Level, from: number, to?: number): Level {
+  return { runs: runs.slice(from, to), values: values.slice(from, to) };
+}
+
+/** Returns logarithms, signed so that a higher one is worse. */
+function costsOf(values: readonly number[], metric: Metric): number[] {
+  return values.map((value) => signOf(metric) * Math.log(Math.max(value, Number.MIN_VALUE)));
+}
+
+function signOf(metric: Metric): number {
+  return isHigherBetter(metric) ? -1 : 1;
+}
+
+function quantile(values: readonly number[], share: number): number {
+  return values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) * share)]!;
+}

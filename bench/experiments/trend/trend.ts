@@ -1,0 +1,96 @@
+// The values of one metric on one kind of machine, and the statistically significant changes in them. Values from
+// different machines are never compared, because their difference would both hide regressions and pass for one.
+import { counted } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
+import { isInvalid } from '../../judge/evidence.js';
+import {
+  changePoints,
+  comparableValue,
+  type Interval,
+  isHigherBetter,
+  type Metric,
+  metricValue,
+} from '../../statistics/index.js';
+import { normalQuantile, unbounded } from '../../statistics/significance.js';
+
+export interface Shift {
+  /** The typical relative change, (after - before) / before. */
+  readonly effect: number;
+  readonly interval: Interval;
+}
+
+/** Compares the runs since the previous change with the runs up to the next change. */
+export interface TrendChange extends Shift {
+  /** The index of the first run after the change. */
+  readonly at: number;
+  readonly finding: 'better' | 'worse';
+  readonly pValue: number;
+}
+
+export interface Trend {
+  readonly machine: string;
+  /** The valid runs that measured the metric, oldest first, and its value in each of them. */
+  readonly runs: readonly Results[];
+  readonly values: readonly number[];
+  readonly changes: readonly TrendChange[];
+}
+
+/** Memory and the kernel are left out, because they vary a little between machines of the same type. */
+export function machineOf({ machine }: Results): string {
+  return `${machine.cpu}, ${counted(machine.cpus, 'core')}`;
+}
+
+export function valuesOn(
+  machine: string,
+  all: readonly Results[],
+  metric: Metric,
+): Pick<Trend, 'runs' | 'values'> {
+  const kept = all.flatMap((run) => {
+    const value = machineOf(run) === machine && metricValue(run, metric);
+    return typeof value === 'number' && !isInvalid(run)
+      ? [{ run, value: comparableValue(value, metric) }]
+      : [];
+  });
+  return { runs: kept.map(({ run }) => run), values: kept.map(({ value }) => value) };
+}
+
+/** Returns one trend for each kind of machine. That of the newest run is the last. */
+export function trendsOf(all: readonly Results[], metric: Metric, confidence: number): Trend[] {
+  return [...new Set(all.map(machineOf).reverse())].reverse().map((machine) => {
+    const { runs, values } = valuesOn(machine, all, metric);
+    const changes = changePoints(values, 1 - confidence).map(({ at, pValue }, index, found): TrendChange => {
+      const before = values.slice(found[index - 1]?.at ?? 0, at);
+      const shift = typicalShift(before, values.slice(at, found[index + 1]?.at), confidence);
+      return {
+        at,
+        finding: shift.effect > 0 === isHigherBetter(metric) ? 'better' : 'worse',
+        ...shift,
+        pValue,
+      };
+    });
+    return { machine, runs, values, changes };
+  });
+}
+
+/**
+ * Returns the Hodges-Lehmann estimate of the shift, which is the median of all pairwise ratios, and its
+ * confidence interval. A single bad run does not move the estimate. The interval is unbounded for very few
+ * values.
+ */
+export function typicalShift(before: readonly number[], after: readonly number[], confidence: number): Shift {
+  const shifts = Float64Array.from(
+    after.flatMap((b) => before.map((a) => logarithm(b) - logarithm(a))),
+  ).sort();
+  const [n, m] = [before.length, after.length];
+  const z = normalQuantile((1 + confidence) / 2);
+  const outside = Math.floor(shifts.length / 2 - z * Math.sqrt((n * m * (n + m + 1)) / 12));
+  const middle = (shifts[(shifts.length - 1) >> 1]! + shifts[shifts.length >> 1]!) / 2;
+  const { low, high } =
+    outside < 1 ? unbounded : { low: shifts[outside - 1]!, high: shifts[shifts.length - outside]! };
+  return { effect: Math.expm1(middle), interval: { low: Math.expm1(low), high: Math.expm1(high) } };
+}
+
+/** Clamps the value first, because an error rate can be zero, which has no logarithm. */
+function logarithm(value: number): number {
+  return Math.log(Math.max(value, 1e-9));
+}
