@@ -11,6 +11,7 @@ import { type ProfileArguments, profileFlags, profileWish } from '../config/prof
 import { ResolvedConfig } from '../config/resolved-config.js';
 import type { BenchConfigInput } from '../config/schema.js';
 import { prepareTests, runTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
+import { asksForSuite, type SuiteArguments, suiteFlags } from '../experiments/suite/suite-flags.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { concludeRun } from '../judge/conclude-run.js';
 import { type JunitSuite, writeJunit } from '../report/files/index.js';
@@ -31,7 +32,7 @@ import { dryRun, dryRunOption } from './dry-run.js';
 type OneRunArguments = RunArguments &
   ProfileArguments & { history?: string | undefined; dryRun?: boolean | undefined };
 
-export const runCommand: CommandModule<object, OneRunArguments> = {
+export const runCommand: CommandModule<object, OneRunArguments & SuiteArguments> = {
   command: 'run',
   describe: 'Run a benchmark (by default against a bundled three-node cluster)',
   builder: (yargs) =>
@@ -39,6 +40,7 @@ export const runCommand: CommandModule<object, OneRunArguments> = {
       .option('dry-run', dryRunOption)
       .group(Object.keys(profileFlags), groups.results)
       .options(profileFlags)
+      .options(suiteFlags)
       .option('history', {
         type: 'string',
         requiresArg: true,
@@ -55,7 +57,9 @@ export const runCommand: CommandModule<object, OneRunArguments> = {
         'a configuration file',
       ) as unknown as Argv<OneRunArguments>,
   handler: async (given) => {
-    process.exitCode = await runConfigured(given.config, given);
+    process.exitCode = asksForSuite(given)
+      ? await (await import('../experiments/suite/run-suite.js')).runSuite('run', given)
+      : await runConfigured(given.config, given);
   },
 };
 

@@ -57,6 +57,20 @@ export function readFlags(flags: BenchFlags): { config: BenchConfigInput; proble
   return { config, problems };
 }
 
+/** Merges unvalidated layers into one. A later setting replaces an earlier one, however each is spelled. */
+export function overlaid(...layers: readonly object[]): BenchConfigInput {
+  const settingIn = (key: string): string => {
+    const known = knownName(key);
+    const flag = settingFlags.find((name) => name === known);
+    return flag === undefined ? known : settingOf(flag);
+  };
+  return layers.reduce((below, layer) => {
+    const replaced = Object.keys(layer ?? {}).map(settingIn);
+    const kept = Object.entries(below).filter(([key]) => !replaced.includes(settingIn(key)));
+    return { ...Object.fromEntries(kept), ...layer };
+  }, {});
+}
+
 /** Validates against the schema, accepting numbers that are written as strings. */
 function parseConfig(config: unknown) {
   const parsed = benchConfigSchema.safeParse(config);

@@ -32,7 +32,7 @@ import type { StartedStore } from '../stores/started-store.js';
 import { RunCollector } from './run-collector.js';
 import { deliveriesOf, removeTopics, withOwnTopics } from './run-delivery.js';
 import { RunFaults, type RunFaultsOptions } from './run-faults.js';
-import { RunFiles } from './run-files.js';
+import { noFiles, RunFiles, type RunOutput } from './run-files.js';
 import type { RunProfiler } from './run-profiler.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import type { RunVerification } from './run-verification.js';
@@ -74,6 +74,8 @@ interface MeasuredRunOptions extends RunOptions {
   store: StartedStore | undefined;
   proxies?: RunFaultsOptions['proxies'];
   storeProbe: StoreProbe;
+  /** Set for a run that gets no folder, and is too short for readings of the machine. */
+  isBrief?: boolean;
   verification: RunVerification | undefined;
 }
 
@@ -85,7 +87,7 @@ export interface RunOutcome {
 /** The resources that are open during the run, apart from the load threads. */
 interface RunParts {
   versions: Results['versions'];
-  files: RunFiles;
+  files: RunOutput;
   sinks: LiveSinks;
   collector: RunCollector;
   probe: LoadProbe;
@@ -156,7 +158,10 @@ export class MeasuredRun {
     const parts = this.#parts;
     // This runs Git, which is slow in a large checkout, so it starts now and overlaps with the threads'
     // startup.
-    const versions = { ...versionFacts(), commit: sideCommit(plan, this.#options.found.reference) };
+    const versions = {
+      ...versionFacts(),
+      commit: this.#options.isBrief ? null : sideCommit(plan, this.#options.found.reference),
+    };
     const intervalMs = probeIntervalMs(plan, host);
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
     // Create the `MachineWatch` before the load threads are ready, so that V8 optimizes its timed calculation
@@ -169,7 +174,7 @@ export class MeasuredRun {
     });
     const slow = setTimeout(() => note(`Waiting for the driver ${plan.driver} to open ...`), slowOpenMs);
     if (!(await openInTime(this.#threads, signal).finally(() => clearTimeout(slow)))) return undefined;
-    const files = await RunFiles.create(plan);
+    const files = this.#options.isBrief ? noFiles : await RunFiles.create(plan);
     parts.files = files;
     const sinks = await LiveSinks.open(plan.sinks, { id: files.id, driver: plan.driver }, note, own);
     parts.sinks = sinks;
@@ -201,7 +206,7 @@ export class MeasuredRun {
     const startedAtMs = this.#threads.start();
     this.#verification?.begin(startedMs - performance.now());
     probe.start(startedMs);
-    machine.start(startedMs);
+    if (!this.#options.isBrief) machine.start(startedMs);
     servers.start(startedMs);
     storeProbe.start(startedMs, (measurements) => files.measurements(measurements));
     files.begin(startedAtMs);

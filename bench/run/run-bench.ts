@@ -32,6 +32,15 @@ export interface RunInSlices {
   readonly unmeasuredHost: LoadHost;
   /** Called before the preload, with the store if rkv started it. */
   onStore(store: StartedStore | undefined): void;
+  /** Set if the run is one of many brief ones on a store that outlives it. It writes no files, and the lender checks its plan. */
+  readonly borrowed?: {
+    /** Undefined for a store that was already running. */
+    readonly store: StartedStore | undefined;
+    /** Whether to ask the store for its version, statistics and size, which takes longer than a brief load. */
+    readonly asksStore: boolean;
+    /** Called if the cleanup or the teardown fails, however the run ends. */
+    onLeftovers(problem: string): void;
+  };
 }
 
 interface RunBenchOptions extends RunOptions {
@@ -53,7 +62,8 @@ interface RunBenchOptions extends RunOptions {
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, slices, profiler, onWrites = note } = options;
   checkOwnNetwork(plan);
-  const hash = await checkRun(options);
+  const isBrief = slices?.borrowed !== undefined;
+  const hash = isBrief ? '' : await checkRun(options);
   // Start the first load thread now, so that it loads its code while the store is being prepared.
   const hasWorkers = plan.agents === undefined && !('object' in found.reference);
   const endSpare = hasWorkers && slices === undefined ? startSpareWorker() : undefined;
@@ -86,7 +96,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     // The warm-up's writes are not in the verified history. A verified run therefore warms up before the
     // preload, so that the warm-up cannot overwrite the preloaded records.
     if (verification !== undefined) await warmUpServers(unmeasured);
-    const outcome = await withStoreData(data, note, async () => {
+    const outcome = await withStoreData(data, options, async () => {
       if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
       if (signal.aborted) return undefined;
       await profiler?.start(served, store);
@@ -97,6 +107,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
         hash,
         store,
         storeProbe,
+        isBrief,
         verification,
       }).finally(() => kept?.close());
     });
@@ -122,7 +133,10 @@ async function storeOf({
   note,
   watch,
   profiler,
-}: RunOptions): Promise<StartedStore | undefined> {
+  slices,
+}: RunBenchOptions): Promise<StartedStore | undefined> {
+  const borrowed = slices?.borrowed?.store;
+  if (borrowed !== undefined) return { ...borrowed, stop: async () => {} };
   const mayGetFaults = watch !== undefined;
   const nodeOption = await profiler?.open(plan);
   return startStore({ plan, signal, note, mayGetFaults, nodeOption }).catch((error: unknown) => {
@@ -136,11 +150,19 @@ function probeOf({ plan, found, slices }: RunBenchOptions, store: StartedStore |
   // The probe follows the wall clock, on which the warm-ups of all loads pass before the measurement.
   const warmUpMs = plan.warmUpMs * (slices?.host.sharedBy ?? 1);
   const probed = { ...plan, warmUpMs, reportIntervalMs: probeIntervalMs(plan, slices?.host) };
-  return new StoreProbe({ plan: probed, driver: found.reference, started: store });
+  return new StoreProbe({
+    plan: probed,
+    driver: found.reference,
+    started: store,
+    asksStore: slices?.borrowed?.asksStore,
+  });
 }
 
 /** Fills in the addresses of a store that rkv started, and the driver's defaults for this store. */
-async function servedPlan({ plan, found }: RunOptions, store: StartedStore | undefined): Promise<BenchPlan> {
+export async function servedPlan(
+  { plan, found }: Pick<RunOptions, 'plan' | 'found'>,
+  store: StartedStore | undefined,
+): Promise<BenchPlan> {
   const resolved = await withDriverOptions(plan, async ({ driverOptions, endpoints }) => ({
     ...((await found.driver.resolveSettings?.(driverOptions, store?.endpoints ?? endpoints)) ??
       driverOptions),
@@ -168,7 +190,7 @@ async function measure(
 /** Prepares the store, runs the load, and then cleans up even if the load failed. */
 async function withStoreData(
   data: RunData,
-  note: (line: string) => void,
+  { note, slices }: RunBenchOptions,
   run: () => Promise<RunOutcome | undefined>,
 ): Promise<RunOutcome | undefined> {
   let outcome: RunOutcome | undefined;
@@ -177,11 +199,13 @@ async function withStoreData(
     outcome = await run();
   } finally {
     const restored = await data.restore();
+    const problem = restored.cleanUp?.problem ?? restored.teardownProblem;
+    if (problem !== undefined) slices?.borrowed?.onLeftovers(problem);
     // No report will be printed, so print the cleanup's result here.
     if (outcome === undefined) storeDataLines(restored).forEach(note);
     else if (Object.keys(restored).length > 0) {
       Object.assign(outcome.results, restored);
-      await writeResults(outcome.folder, outcome.results);
+      if (slices?.borrowed === undefined) await writeResults(outcome.folder, outcome.results);
     }
   }
   return outcome;

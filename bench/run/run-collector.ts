@@ -19,7 +19,7 @@ import { CollectedWindow, type MergedWindow, WindowMerger } from './collected-wi
 import { newRunTotals } from './group-reports.js';
 import { GroupTally } from './group-tally.js';
 import { LoadTally } from './load-tally.js';
-import type { RunFiles } from './run-files.js';
+import type { RunOutput } from './run-files.js';
 
 type LiveFigures = Pick<LiveState, 'opsPerSecond' | 'operations' | 'schedule'>;
 
@@ -30,7 +30,7 @@ export class RunCollector extends LoadTally {
   readonly #names: readonly string[];
   readonly #merger: WindowMerger;
   readonly #window: CollectedWindow;
-  readonly #files: RunFiles;
+  readonly #files: RunOutput;
   readonly #sinks: LiveSinks | undefined;
   readonly #watcher: RunWatch | undefined;
   readonly #spread = new LatencySpread();
@@ -40,7 +40,7 @@ export class RunCollector extends LoadTally {
   readonly #history: LiveWindow[] = [];
   #startedMs = 0;
 
-  constructor(plan: BenchPlan, files: RunFiles, sinks?: LiveSinks, watch?: RunWatch) {
+  constructor(plan: BenchPlan, files: RunOutput, sinks?: LiveSinks, watch?: RunWatch) {
     const names = operationNames(plan);
     super(plan, groupPlans(plan), newRunTotals(plan));
     this.#aside = asideNames(plan);

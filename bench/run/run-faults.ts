@@ -13,7 +13,7 @@ import type { RunWatch } from '../report/live/run-watch.js';
 import { performFault } from '../stores/perform-fault.js';
 import { RoleWatch } from '../stores/role-watch.js';
 import type { StartedStore } from '../stores/started-store.js';
-import type { RunFiles } from './run-files.js';
+import type { RunOutput } from './run-files.js';
 
 /** Roles are polled less often in a run without faults, where the polls would only be extra load. */
 const rolePollMs = { withFaults: 100, without: 1000 };
@@ -155,7 +155,7 @@ export class RunFaults {
   }
 
   /** Saves the nodes' logs, which explain a failover and would be deleted with the store. */
-  saveLogs(files: Pick<RunFiles, 'attempt'>): void {
+  saveLogs(files: Pick<RunOutput, 'attempt'>): void {
     const { store } = this.#options;
     if (store?.logs === undefined) return;
     if (this.outcomes.length + store.lost.length + (this.#roles?.changes.length ?? 0) === 0) return;

@@ -37,6 +37,23 @@ import { type LatencyHistogram, latencyRow } from '../statistics/index.js';
 import type { RecordedOperation } from '../workload/trace/index.js';
 import type { CollectedOperation, CollectedSchedule, CollectedWindow } from './collected-window.js';
 
+export type RunOutput = Omit<RunFiles, 'unwritten'>;
+
+/** Stands in for the files of a run whose results are used only in memory. */
+export const noFiles: RunOutput = {
+  id: 'unsaved',
+  folder: '',
+  trace: undefined,
+  attempt() {},
+  begin() {},
+  samples() {},
+  measurements() {},
+  thread() {},
+  *window() {},
+  async finish() {},
+  async close() {},
+};
+
 export class RunFiles {
   readonly id: string;
   readonly folder: string;

@@ -75,6 +75,6 @@ export function endpointFlags({ config, target, store }: Results): string {
   return target.endpoints.map((endpoint) => `--endpoint ${endpoint}`).join(' ');
 }
 
-function shellWord(word: string): string {
+export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
 }

@@ -15,6 +15,7 @@ import { defaultMaxTime } from '../paired/compare-in-slices.js';
 import { slicedDurationsMs } from '../paired/timetable.js';
 import { runSeries } from '../series/run-series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
+import { asksForSuite, suiteFlags } from '../suite/suite-flags.js';
 import { compareFolders } from './compare-folders.js';
 import {
   type CompareArguments,
@@ -77,7 +78,7 @@ const ownFlags = {
 } as const;
 
 function options(yargs: Argv): Argv {
-  const own = yargs.group(Object.keys(ownFlags), 'Comparison:').options(ownFlags);
+  const own = yargs.group(Object.keys(ownFlags), 'Comparison:').options(ownFlags).options(suiteFlags);
   return declareFlags(own, {
     hasSides: true,
     hidden: refusedFlags,
@@ -105,7 +106,7 @@ function options(yargs: Argv): Argv {
         'Exit code 5: inconclusive with --strict, or a run is unreadable, or every baseline operation failed.',
     )
     .example(
-      '$0 bench compare --store old=./base/valkey-server --store new=./src/valkey-server --workload ycsb-b --workers 8 --tolerance 2% --strict',
+      '$0 bench compare --store old=./base/valkey-server --store new=./src/valkey-server --suite redis --tolerance 5% --strict',
       'Gate a pull request',
     )
     .example('$0 bench compare --store redis --driver a=./a.ts --driver b=./b.ts', 'Compare two clients')
@@ -114,6 +115,7 @@ function options(yargs: Argv): Argv {
 }
 
 async function compare(given: CompareArguments): Promise<number> {
+  if (asksForSuite(given)) return (await import('../suite/run-suite.js')).runSuite('compare', given);
   const { paths, settings } = readCompareLine(given);
   if (given.chart !== undefined) prepareOutputFile('--chart', given.chart);
   const areFolders = paths.map(isFolder);

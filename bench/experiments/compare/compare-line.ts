@@ -7,8 +7,9 @@ import { type ProfileArguments, profileWish } from '../../config/profile-flags.j
 import type { WithSides } from '../../config/sides.js';
 import type { Metric } from '../../statistics/index.js';
 import { ArgumentReader } from '../read-arguments.js';
+import type { SuiteArguments } from '../suite/suite-flags.js';
 
-export interface CompareArguments extends WithSides<RunArguments>, ProfileArguments {
+export interface CompareArguments extends WithSides<RunArguments>, ProfileArguments, SuiteArguments {
   sides?: string[] | undefined;
   metric?: string[] | undefined;
   method?: string | undefined;

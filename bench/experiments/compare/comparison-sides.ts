@@ -30,17 +30,18 @@ export interface PlannedSide extends PreparedRun {
 /** A comparison has subfolders of these names besides those of its sides. */
 export const ownFolders = { noise: 'noise', abandoned: 'abandoned-slices' } as const;
 
-/** Plans one side for each file or, without files, for each `--store` and `--driver`. The other flags apply to all sides. */
+/** Plans one side for each file or, without files, for each `--store` and `--driver`. The other flags apply to all sides. `load` replaces `--config`. */
 export async function planSides(
   files: readonly string[],
   { driver, ...shared }: CompareLine,
+  load?: BenchConfigInput,
 ): Promise<{ sides: PlannedSide[]; subject: Subject }> {
   const stores = (shared.store ?? []).map((spec) => ({ spec, label: parseStoreSpec(spec).label }));
   const specs = sidesOf(stores, driver);
   const sources =
     files.length > 0
       ? files.map((config) => ({ config, spec: specs[0]! }))
-      : specs.map((spec) => ({ config: shared.config, spec }));
+      : specs.map((spec) => ({ config: load ?? shared.config, spec }));
   const prepareAll = (base: BenchConfigInput): Promise<PreparedRun[]> =>
     Promise.all(
       sources.map(({ config, spec }) => prepareRun(config, sideFlags(shared, spec), { raw: false, ...base })),
@@ -50,7 +51,10 @@ export async function planSides(
   const isClient = subject === 'clients';
   const runs =
     subject === 'stores' ? usual : await prepareAll({ ...fairDefaults, ...(isClient && clientDefaults) });
-  const labels = files.length > 0 ? sideLabels(files) : unique(specs.map(({ label }) => label!));
+  const labels =
+    files.length > 0
+      ? sideLabels(files)
+      : unique(specs.map(({ label }, at) => label ?? runs[at]!.plan.driver));
   const folderNames =
     files.length > 0 ? labels : unique(labels.map((label) => label.replace(/[^\w.-]+|^\./g, '-')));
   const sides = runs.map((run, index) => ({

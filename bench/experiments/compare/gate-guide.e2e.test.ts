@@ -28,14 +28,8 @@ test.skipIf(redisMissing)('the job publishes its answer, and fails unless the co
   withFolder(async (folder) => {
     const steps: { name?: string; run?: string }[] = parse(blocks('yaml')[0]!).jobs.compare.steps;
     const script = steps.find(({ name }) => name === 'Compare')!.run!;
-    const status = await runStep(
-      script,
-      folder,
-      '--method slices --duration 400ms --max-time 1ms --no-charts',
-    );
-    expect(await readFile(join(folder, 'summary.md'), 'utf8')).toMatch(
-      /^\*\*INCONCLUSIVE: .*`new` against `old`/s,
-    );
+    const status = await runStep(script, folder, '--load eval --max-time 1ms --no-charts');
+    expect(await readFile(join(folder, 'summary.md'), 'utf8')).toMatch(/^\*\*INCONCLUSIVE: .*\| eval \|/s);
     expect(status).toBe(5);
   }),
 );

@@ -4,7 +4,11 @@ import type { Results } from '../../../results/schema.js';
 import { type Interval, isHigherBetter, type Metric, mean, metricValue } from '../../statistics/index.js';
 import { sequenceP } from '../../statistics/paired/confidence-sequence.js';
 import { type Decision, type DecisionRules, decideEffect } from '../../statistics/paired/decide-effect.js';
-import { pairedSamples, type SlicedValue } from '../../statistics/paired/deferred-work.js';
+import {
+  type PairedSamples,
+  pairedSamples,
+  type SlicedValue,
+} from '../../statistics/paired/deferred-work.js';
 import { type Margins, marginsOf, ownCostOf } from '../compare/own-cost.js';
 import type { Pair } from './measure-pair.js';
 import type { SlicedRun } from './sliced-side.js';
@@ -26,6 +30,7 @@ export interface PairedEffect extends EffectRequest {
   readonly interval: Interval;
   readonly pValue: number;
   readonly margins: Margins;
+  readonly samples: PairedSamples;
   readonly rules: DecisionRules;
   readonly decision: Decision;
   /** The change in long slices, if the metric is checked against them. */
@@ -48,7 +53,7 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
     long: valueIn(run.long, metric),
     outsideShare: run.outsideShare,
   });
-  const samples = pairedSamples(
+  const paired = pairedSamples(
     known.map(([base, side]) => [sliced(base), sliced(side)]),
     sign,
   );
@@ -67,7 +72,8 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
     // Percentiles are recorded in steps of 1 µs or 0.1%, whichever is larger.
     resolution: metric.statistic.startsWith('p') ? Math.max(0.001, 0.001 / a) : 0,
   };
-  const decision = decideEffect(isSpeed ? samples : { regressions: samples.regressions }, rules);
+  const samples = isSpeed ? paired : { regressions: paired.regressions };
+  const decision = decideEffect(samples, rules);
   const [low, high] = [decision.interval.low, decision.interval.high]
     .map((end) => (Number.isFinite(end) ? Math.expm1(sign * end) : sign * end))
     .sort((one, other) => one - other) as [number, number];
@@ -80,6 +86,7 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
     interval: { low, high },
     pValue: sequenceP(decision.summary),
     margins,
+    samples,
     rules,
     decision,
     longEffect,

@@ -27,6 +27,9 @@ export interface PairOptions {
   readonly hasLongSlice: boolean;
   /** Set if the user insists on slices, which are then used however slow the store is. */
   readonly isForced?: boolean;
+  /** A caller that keeps its stores for several loads also keeps their threads, and pins both itself. */
+  readonly ownThreads?: readonly SharedThreads[] | undefined;
+  readonly skipsPinning?: boolean;
 }
 
 export interface Pair {
@@ -64,6 +67,15 @@ export async function measurePair(options: PairOptions): Promise<PairOutcome> {
   return { ...sliced, runs, longSliceMs: pair.longSliceMs };
 }
 
+/** Returns new threads for each side, or none if the sides can share theirs. */
+export function ownThreadsOf(sides: readonly SeriesRun[]): SharedThreads[] {
+  return sides.some(needsOwnThreads)
+    ? sides.map(
+        ({ plan, found }) => new SharedThreads(mayBeInProcess(plan, found.driver) ? 'one store' : 'one side'),
+      )
+    : [];
+}
+
 class RunningPair {
   readonly longSliceMs: number | undefined;
   readonly #options: PairOptions;
@@ -85,12 +97,7 @@ class RunningPair {
     this.longSliceMs = hasLongSlice ? durationMs / 2 : undefined;
     const longFromMs = warmUpMs + durationMs - (this.longSliceMs ?? 0);
     this.#longFromMs = longFromMs;
-    this.#ownThreads = sides.some(needsOwnThreads)
-      ? sides.map(
-          ({ plan, found }) =>
-            new SharedThreads(mayBeInProcess(plan, found.driver) ? 'one store' : 'one side'),
-        )
-      : [];
+    this.#ownThreads = options.ownThreads ?? ownThreadsOf(sides);
     this.#sides = this.#planned.map(
       ({ plan, isClient = false }, at) =>
         new SlicedSide({
@@ -131,7 +138,8 @@ class RunningPair {
 
   async settled(): Promise<void> {
     await Promise.allSettled(this.#outcomes.values());
-    await Promise.all(this.#ownThreads.map((threads) => threads.close()));
+    if (this.#options.ownThreads === undefined)
+      await Promise.all(this.#ownThreads.map((threads) => threads.close()));
   }
 
   /** Resolves with undefined unless every side has a complete run. */
@@ -186,7 +194,7 @@ class RunningPair {
         kind: 'unsuitable',
         reason: `a latency of ${formatMetric(latencyMs, 'p50')} is too high for slices of this --duration`,
       };
-    this.#pin();
+    if (!this.#options.skipsPinning) this.#pin();
     for (const side of sides) side.mark('from');
     for (const rounds of watchedGroups(
       this.#rounds(sliceEnds(warmUpMs, this.#longFromMs, sliceMs)),

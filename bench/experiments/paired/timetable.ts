@@ -14,6 +14,7 @@ export const slicedDurationsMs = { seen: 2000, unseen: 4000 };
 /** The shorter the slices, the more of the machine's noise the sides share, and the more switching costs. */
 export const sliceMsMin = 5;
 export const windowsPerRun = 8;
+export const windowMsMin = 4 * sliceMsMin;
 
 /** A slice lasts this many median service times, so that little of it goes into filling and draining. */
 const latenciesPerSlice = { wanted: 25, min: 5 };
@@ -33,12 +34,14 @@ export function defaultDurationMs(runs: readonly SeriesRun[]): number {
 
 /** Adapts a plan to slices. Its duration stays the same, apart from rounding. */
 export function slicedPlan(plan: BenchPlan): BenchPlan {
-  const windowMs = Math.round(plan.durationMs / windowsPerRun);
+  // Closing a window takes time from a slice, so the brief runs of a suite have fewer.
+  const windows = [windowsPerRun, 4].find((count) => plan.durationMs >= count * windowMsMin) ?? 2;
+  const windowMs = Math.round(plan.durationMs / windows);
   return {
     ...plan,
     reportIntervalMs: windowMs,
     warmUpMs: Math.max(1, Math.ceil(plan.warmUpMs / windowMs)) * windowMs,
-    durationMs: windowsPerRun * windowMs,
+    durationMs: windows * windowMs,
     coolDownMs: 0,
   };
 }

@@ -29,6 +29,7 @@ const kinds = {
   sweep: { hasFolder: true, isResumable: true },
   search: { hasFolder: true, isResumable: true },
   compare: { hasFolder: true, isResumable: false },
+  suite: { hasFolder: true, isResumable: false },
   'redis-benchmark': { hasFolder: false, isResumable: false },
 } as const;
 type SeriesKind = keyof typeof kinds;
@@ -108,6 +109,7 @@ async function finish({ kind, given }: SeriesRequest, folder: string, isComplete
   if (given.quiet) return;
   const report = join(folder, 'report.html');
   if (given.charts && existsSync(report)) printLine(`Report: ${report}`);
+  else if (kind === 'suite') printLine(`The results are in ${folder}`);
   else printLine(`${isComplete ? 'The runs' : 'Interrupted; the runs so far'} are in ${folder}`);
 }
 

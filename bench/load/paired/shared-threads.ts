@@ -20,10 +20,11 @@ type Users = 'all sides' | 'one side' | 'one store';
 
 export class SharedThreads {
   /** Runs preloads and cleanups. They never share a thread with another side's slices, which would get their garbage. */
-  readonly unmeasuredHost: LoadHost = hostOf((plan, line) => this.open(plan, line));
+  readonly unmeasuredHost: LoadHost = { ...hostOf((plan, line) => this.open(plan, line)), startDelayMs: 0 };
   readonly #workers = new Map<string, Worker>();
   readonly #users: Users;
   #loads = 0;
+  #cpus: string | undefined;
 
   constructor(users: Users = 'all sides') {
     this.#users = users;
@@ -72,6 +73,8 @@ export class SharedThreads {
 
   /** Moves the threads that run slices to these CPUs, before their next slice. */
   pin(cpus: string): void {
+    if (cpus === this.#cpus) return;
+    this.#cpus = cpus;
     for (const [name, worker] of this.#workers)
       if (name.startsWith('sliced')) worker.postMessage({ kind: 'pin', cpus } satisfies ToSharedThread);
   }
@@ -91,6 +94,8 @@ export class SharedThreads {
     // The loads report an error, and the next load starts a new thread.
     worker.on('error', () => {}).once('exit', () => this.#workers.delete(name));
     this.#workers.set(name, worker);
+    if (this.#cpus !== undefined && name.startsWith('sliced'))
+      worker.postMessage({ kind: 'pin', cpus: this.#cpus } satisfies ToSharedThread);
     return worker;
   }
 }

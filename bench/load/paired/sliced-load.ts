@@ -45,6 +45,8 @@ export class SlicedLoad {
     const local = hostOf((plan, line) => this.#open(plan, line));
     this.host = {
       ...local,
+      // The clock of a load starts with its first slice.
+      startDelayMs: 0,
       sharedBy: options.sides,
       watch: (probing) => withCpu(local.watch(probing), () => this.#cpuUs),
     };

@@ -40,7 +40,7 @@ export function dataParts(run: BenchPlan, driver: Driver): DataPart[] {
   return parts.map(({ name, plan }) => {
     const load = { ...plan, operations: plan.operations.length === 0 ? unsentOperations : plan.operations };
     // A group that only reads deletes nothing, because its store may be a replica or hold the keys of others.
-    if (describeWrites(load, '', driver) === undefined) delete load.cleanUp;
+    if (load.cleanUp && describeWrites(load, '', driver) === undefined) delete load.cleanUp;
     const records = JSON.stringify([
       load.preload,
       load.keyPrefix,

@@ -108,6 +108,14 @@ export function listWrittenKeys(plan: GroupPlan): readonly KeyList[] | string {
   return [...lists.values()];
 }
 
+/** Quotes the first command of the load or its preload that is not known to write only keys that get the prefix. */
+export function unprefixedCommand(plan: GroupPlan): string | undefined {
+  const command = [...writingOperations(plan), plan.preload]
+    .flatMap((one) => one?.command ?? [])
+    .find((one) => namesIn(one) === undefined);
+  return command && shownCommand(command);
+}
+
 function listOf(spec: GeneratorSpec): KeyList | undefined {
   if (spec[0] === 'constant') return { keyGenerator: spec, count: 1, operationsMax: 1 };
   const [range, keyGenerator] = [keyRangeOf(spec), everyKeyOf(spec)];

@@ -30,6 +30,8 @@ interface MachineWatchOptions {
 /** Beyond this many readings, every second one is dropped. */
 const readingsMax = 1024;
 
+let warmUpRounds = 0;
+
 export class MachineWatch {
   readonly #options: MachineWatchOptions;
   /**
@@ -47,7 +49,7 @@ export class MachineWatch {
   constructor(options: MachineWatchOptions) {
     this.#options = options;
     // Warm up the calculation so that V8 compiles it.
-    for (let round = 0; round < 20 * workRounds; round++) timeWork();
+    for (; warmUpRounds < 20 * workRounds; warmUpRounds++) timeWork();
   }
 
   /**

@@ -19,6 +19,8 @@ import { StoreReadings, withoutUndefined } from './store-readings.js';
 interface StoreProbeOptions {
   plan: BenchPlan;
   driver: DriverReference;
+  /** If false, only the store's processes are read. */
+  asksStore?: boolean | undefined;
   /** Undefined unless rkv started the store. */
   started: { product: string; pinning?: StoreReport['pinning'] | undefined; pids(): number[] } | undefined;
 }
@@ -67,7 +69,7 @@ export class StoreProbe {
     const { plan, driver, started } = options;
     this.#options = options;
     const canAsk = 'name' in driver && plan.cluster === undefined && plan.endpoints.length > 0;
-    this.#driverName = canAsk ? driver.name : undefined;
+    this.#driverName = canAsk && options.asksStore !== false ? driver.name : undefined;
     this.#waitMs = started === undefined ? waitMsMax.running : waitMsMax.started;
   }
 

@@ -34,10 +34,16 @@ export class RandomPools {
   }
 }
 
+/** A suite opens thousands of brief loads with one seed, and copying a pool is much faster than filling it. */
+let lastPool: { key: string; words: Uint32Array } | undefined;
+
 function randomBytes(bytes: number, seed: readonly [number, number, number]): Buffer {
+  const key = `${bytes} ${seed}`;
+  if (lastPool?.key === key) return Buffer.from(lastPool.words.slice().buffer, 0, bytes);
   const words = new Uint32Array(Math.ceil(bytes / 4));
   const random = new Xoshiro128(seed);
   for (let at = 0; at < words.length; at++) words[at] = random.next();
+  if (bytes <= poolBytesDefault) lastPool = { key, words: words.slice() };
   return Buffer.from(words.buffer, 0, bytes);
 }
 

@@ -1,0 +1,99 @@
+// The statistics of a suite: when a load is decided, and which loads are worth another pair. A failure of any load fails
+// the suite, so failures share the error rate. A pass needs every load, so each may use all of it.
+import {
+  type Decision,
+  type DecisionRules,
+  decideEffect,
+  pairsMin,
+  pairsToDecide,
+} from '../../statistics/paired/decide-effect.js';
+import { deferredWorkLimits, type PairedSamples } from '../../statistics/paired/deferred-work.js';
+
+export interface MetricEvidence {
+  readonly samples: PairedSamples;
+  readonly rules: DecisionRules;
+  /** Set for the speed of a load whose CPU time decides. It is noisier, and is there to catch a store that waits. */
+  readonly isBackstop: boolean;
+}
+
+/** A backstop that is worse by this many standard errors must meet the tolerance itself. */
+const suspiciousErrors = 1.5;
+
+/** `tests` is the number of gated metrics in the whole suite. */
+export function failureConfidence(confidence: number, tests: number): number {
+  return 1 - (2 * (1 - confidence)) / Math.max(2, tests);
+}
+
+export interface MetricDecision {
+  readonly decision: Decision;
+  /** The pairs in all that a failure, or a pass, is likely to take. Infinity if the metric does not lean that way. */
+  readonly pairsToFail: number;
+  readonly pairsToPass: number;
+}
+
+export function decideMetric({ samples, rules, isBackstop }: MetricEvidence, tests: number): MetricDecision {
+  const strictRules = { ...rules, confidence: failureConfidence(rules.confidence, tests) };
+  const usual = decideEffect(samples, rules);
+  const { summary } = usual;
+  const { mean, deviation, count } = summary;
+  const isQuiet = mean <= Math.min(rules.passesUpTo, (suspiciousErrors * deviation) / Math.sqrt(count));
+  const passing = isBackstop && isQuiet ? { ...rules, passesUpTo: backstopLimit(rules.passesUpTo) } : rules;
+  const own = passing === rules ? usual : decideEffect(samples, passing);
+  const isWorse = own.interval.low > rules.failsAbove;
+  const never = Number.POSITIVE_INFINITY;
+  // A mean this close to its limit would take hundreds of pairs.
+  const isClear = (distance: number): boolean => distance > deviation / 3;
+  return {
+    decision: isWorse || own.state === 'biased' ? decideEffect(samples, strictRules) : own,
+    pairsToFail:
+      (isClear(mean - rules.failsAbove) && pairsToDecide(summary, { ...strictRules, passesUpTo: -never })) ||
+      never,
+    pairsToPass:
+      (isClear(passing.passesUpTo - mean) && pairsToDecide(summary, { ...passing, failsAbove: never })) ||
+      never,
+  };
+}
+
+function backstopLimit(tolerance: number): number {
+  return Math.max(deferredWorkLimits.compare.hiddenMax, 2 * tolerance);
+}
+
+export interface Outlook extends Omit<MetricDecision, 'decision'> {
+  /** More pairs cannot help a load that is `stuck`. */
+  readonly state: 'passed' | 'failed' | 'open' | 'stuck';
+  readonly pairs: number;
+}
+
+export function outlookOf(metrics: readonly MetricDecision[], pairs: number): Outlook {
+  const states = metrics.map(({ decision }) => decision.state);
+  const pairsToFail = Math.min(...metrics.map((one) => one.pairsToFail));
+  const outlook = { pairs, pairsToFail, pairsToPass: Math.max(...metrics.map((one) => one.pairsToPass)) };
+  if (states.includes('failed')) return { ...outlook, state: 'failed' };
+  if (states.every((state) => state === 'passed')) return { ...outlook, state: 'passed' };
+  // CPU time includes deferred work, so it can still fail after the speed has proved to be biased.
+  const mayFail = metrics.some((one) => one.decision.state === 'open' && Number.isFinite(one.pairsToFail));
+  return { ...outlook, state: states.includes('biased') && !mayFail ? 'stuck' : 'open' };
+}
+
+/** A load is near its decision if it needs at most this many pairs, or this many more than it has. */
+const near = { pairsToFail: 20, pairsToPass: 8, morePairs: 4 };
+
+/**
+ * Returns the loads for the next pair, or none if the suite is over. Every load is screened. Likely failures then go
+ * first, because after a failure nobody needs to wait for the loads that sit at the tolerance.
+ */
+export function nextLoads<Load extends { readonly outlook: Outlook }>(loads: readonly Load[]): Load[] {
+  const open = loads.filter(({ outlook }) => outlook.state === 'open');
+  const failures = loads.flatMap(({ outlook }) => (outlook.state === 'failed' ? outlook.pairs : []));
+  // On a noisy machine, the first failure shows how many pairs a decision takes.
+  const pairsMax = Math.max(
+    near.pairsToFail,
+    failures.length > 0 ? Math.min(...failures) + near.morePairs : 0,
+  );
+  const mayFail = ({ outlook }: Load): boolean =>
+    Math.max(outlook.pairs + 1, outlook.pairsToFail) <= pairsMax;
+  const mayPass = ({ outlook }: Load): boolean =>
+    Math.max(outlook.pairs + 1, outlook.pairsToPass) <= near.pairsToPass;
+  if (failures.length === 0 && !open.some(mayFail)) return open;
+  return open.filter((load) => load.outlook.pairs < pairsMin || mayFail(load) || mayPass(load));
+}

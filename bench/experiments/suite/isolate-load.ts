@@ -1,0 +1,63 @@
+// Decides how a load's data is removed, so that it changes neither a later load nor anything that rkv does not own.
+import { type BenchPlan, type GroupPlan, startsStore } from '../../config/bench-plan.js';
+import { groupPlans } from '../../config/client-groups.js';
+import { readCommand } from '../../config/plan-operations.js';
+import { isExistingStore } from '../../run/store-data/inspect-store.js';
+import { listWrittenKeys, unprefixedCommand } from '../../run/store-data/written-keys.js';
+import type { SeriesRun } from '../series/series.js';
+
+export type Isolation =
+  /** With `restart`, the plan leaves data behind, and the next load needs new processes. */
+  | { readonly kind: 'cleans up' | 'restart'; readonly plan: BenchPlan }
+  | { readonly kind: 'impossible'; readonly reason: string };
+
+/** Deleting more keys than this one by one takes longer than starting most stores. */
+const deletedKeysMax = 5000;
+/** Any other program could be a proxy for a store that holds real data. */
+const flushedDefinitions = ['redis', 'valkey'];
+
+/** `listsKeys` says whether the store can delete by prefix. The commands of a built-in suite all stay under theirs. */
+export function isolateLoad(
+  { plan, found: { driver } }: SeriesRun,
+  { listsKeys, isBuiltIn }: { listsKeys: boolean; isBuiltIn: boolean },
+): Isolation {
+  const loads = groupPlans(plan);
+  const stray = isBuiltIn ? undefined : loads.map(unprefixedCommand).find(Boolean);
+  const canDelete = ['get', 'delete'].every((name) => driver.operations?.includes(name));
+  const keys = listsKeys ? 0 : canDelete ? countKeys(loads) : Number.POSITIVE_INFINITY;
+  const cleaning = { kind: 'cleans up', plan: { ...plan, cleanUp: true } } as const;
+  if (startsStore(plan)) {
+    if (stray !== undefined || (plan.setup !== undefined && !isBuiltIn)) return { kind: 'restart', plan };
+    if (plan.driver !== 'redis' || !flushedDefinitions.includes(plan.store?.launch?.definition ?? ''))
+      return keys <= deletedKeysMax ? cleaning : { kind: 'restart', plan };
+    const teardown = [...(plan.teardown ?? []), readCommand('teardown', 'FLUSHALL', driver, [])];
+    return { kind: 'cleans up', plan: { ...plan, teardown } };
+  }
+  if (driver.forgetsAtClose) return { kind: 'restart', plan };
+  const impossible = (why: string): Isolation => ({
+    kind: 'impossible',
+    reason: `needs a store that rkv starts, because ${why}`,
+  });
+  if ((plan.setup ?? plan.teardown) !== undefined) return impossible('it has setup or teardown commands');
+  if (stray !== undefined) return impossible(`${stray} may write outside the key prefix`);
+  if (Number.isFinite(keys)) return cleaning;
+  // A store without an address or a path is taken to end with its thread.
+  if (!isExistingStore(loads[0]!, driver) && plan.driverOptions.path === undefined)
+    return { kind: 'restart', plan };
+  return impossible(
+    canDelete ? 'rkv could not find its keys to delete them' : 'the driver does not list get and delete',
+  );
+}
+
+function countKeys(loads: readonly GroupPlan[]): number {
+  const hasCommands = loads.some(
+    ({ operations, preload }) => preload?.command ?? operations.some(({ command }) => command),
+  );
+  if (hasCommands) return Number.POSITIVE_INFINITY;
+  return loads
+    .flatMap((load) => {
+      const lists = listWrittenKeys(load);
+      return typeof lists === 'string' ? Number.POSITIVE_INFINITY : lists.map(({ count }) => count);
+    })
+    .reduce((sum, count) => sum + count, 0);
+}

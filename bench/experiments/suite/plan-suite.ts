@@ -1,0 +1,188 @@
+// Resolves every load of a suite to an ordinary plan for each side. It starts nothing.
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
+import { startsStore } from '../../config/bench-plan.js';
+import { groupPlans, operationsOf, withLoads } from '../../config/client-groups.js';
+import { overlaid } from '../../config/config-layer.js';
+import { askedOf } from '../../config/plan-operations.js';
+import { ResolvedConfig } from '../../config/resolved-config.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import { mayBeInProcess } from '../../load/in-process.js';
+import { checkLoad } from '../../run/check-run.js';
+import { prepareRun } from '../../run/prepare-run.js';
+import type { Metric } from '../../statistics/index.js';
+import type { CompareLine } from '../compare/compare-line.js';
+import type { Subject } from '../compare/comparison-gate.js';
+import { type PlannedSide, planSides } from '../compare/comparison-sides.js';
+import { sliceObstacle } from '../paired/slice-obstacle.js';
+import { slicedDurationsMs, sliceMsMin } from '../paired/timetable.js';
+import { ArgumentReader } from '../read-arguments.js';
+import { isolateLoad } from './isolate-load.js';
+import { isBuiltInSuite, readSuite, type WrittenLoad } from './read-suite.js';
+
+export interface SuiteLoad {
+  readonly name: string;
+  readonly sides: readonly PlannedSide[];
+  /** Undefined for the default gate. */
+  readonly metrics: readonly Metric[] | undefined;
+}
+
+export interface SuitePlan {
+  readonly name: string;
+  readonly isBuiltIn: boolean;
+  readonly subject: Subject;
+  /** Every key begins with this, unless rkv starts all stores. */
+  readonly keyPrefix: string;
+  readonly loads: readonly SuiteLoad[];
+  /** The loads that need an operation which the baseline's driver lacks. */
+  readonly skipped: readonly { name: string; reason: string }[];
+}
+
+export const loadDurationMsMin = 4 * sliceMsMin;
+/** An in-process store is compiled again for each load, and rkv measures its own cost only in runs of a second. */
+const defaultTimes = {
+  server: { duration: '240ms', warmUp: '60ms' },
+  inProcess: { duration: '800ms', warmUp: '200ms' },
+};
+/** These would turn all loads into the same one. */
+const loadKeys = ['workload', 'operations', 'command', 'commands', 'groups', 'preload'];
+const problemsMax = 10;
+
+/** Rejects with a ConfigurationError. */
+export async function planSuite(given: CompareLine & { suite: string }): Promise<SuitePlan> {
+  const written = await readSuite(given.suite, given.load);
+  const shared = await sharedSettings(given);
+  const { sides: stores, subject } = await planSides([], { ...given, cleanUp: undefined }, shared);
+  checkStores(given.suite, stores);
+  const isInProcess = stores.some(({ plan, found }) => mayBeInProcess(plan, found.driver));
+  const areStarted = stores.every(({ plan }) => startsStore(plan));
+  const keyPrefix =
+    groupPlans(stores[0]!.plan)[0]!.keyPrefix ??
+    (areStarted ? 'rkv:' : `rkv:${randomBytes(3).toString('hex')}:`);
+  const suite = { name: given.suite, isBuiltIn: isBuiltInSuite(given.suite), subject, keyPrefix };
+  const [loads, skipped, problems]: [SuiteLoad[], SuitePlan['skipped'][number][], ConfigurationProblem[]] = [
+    [],
+    [],
+    [],
+  ];
+  for (const { name, metrics, config: own } of written) {
+    const config = overlaid(defaultTimes[isInProcess ? 'inProcess' : 'server'], { keyPrefix }, own, shared);
+    try {
+      const lacking = given.suite === 'kv' ? await lackingOperation(own, stores[0]!) : undefined;
+      if (lacking !== undefined) skipped.push({ name, reason: `the driver has no ${lacking}` });
+      else loads.push(await planLoad({ name, metrics, config }, given, { ...suite, stores }));
+    } catch (error) {
+      if (!(error instanceof ConfigurationError)) throw error;
+      for (const one of error.problems)
+        if (problems.every(({ message }) => message !== one.message))
+          problems.push({ ...one, path: [`loads.${name}`, one.path].filter(Boolean).join(': ') });
+    }
+  }
+  if (problems.length > 0) throw new ConfigurationError(problems.slice(0, problemsMax));
+  if (loads.length === 0) throw new ConfigurationError(`no load can run, because ${skipped[0]!.reason}`);
+  return { ...suite, loads, skipped };
+}
+
+/** Returns the settings of `--config`, which apply to every load as flags do. */
+async function sharedSettings(given: CompareLine): Promise<BenchConfigInput> {
+  const { config, problems } = await ResolvedConfig.from(given.config);
+  const message = 'cannot be combined with --suite, whose loads have their own; write a suite file instead';
+  const all = [
+    ...problems,
+    ...loadKeys
+      .filter((key) => Reflect.get(given, key) !== undefined)
+      .map((key) => ({ path: `--${key}`, message })),
+    ...loadKeys.filter((key) => key in Object(config)).map((key) => ({ path: `--config: ${key}`, message })),
+    ...((given.cleanUp ?? config?.cleanUp) === false
+      ? [{ path: '--no-clean-up', message: 'a suite always removes its keys; remove it' }]
+      : []),
+  ];
+  if (all.length > 0) throw new ConfigurationError(all);
+  return config;
+}
+
+function checkStores(suite: string, stores: readonly PlannedSide[]): void {
+  const other = stores.find(({ plan }) => !['redis', 'rkv'].includes(plan.driver));
+  if (stores.length > 2)
+    throw new ConfigurationError(
+      `--suite compares two sides, and there are ${stores.length}; run it once for each candidate`,
+    );
+  if (suite === 'redis' && other !== undefined)
+    throw new ConfigurationError(
+      `--suite redis needs the redis driver, not "${other.plan.driver}"; use --suite kv`,
+    );
+}
+
+async function lackingOperation(
+  config: BenchConfigInput,
+  { found }: PlannedSide,
+): Promise<string | undefined> {
+  const { plan } = await prepareRun(config, { driver: 'redis' });
+  return operationsOf(plan)
+    .flatMap((one) => askedOf(one))
+    .find((name) => found.driver.operations?.includes(name) === false);
+}
+
+type Context = Pick<SuitePlan, 'isBuiltIn' | 'keyPrefix'> & { stores: readonly PlannedSide[] };
+
+async function planLoad(
+  { name, config, metrics }: WrittenLoad,
+  given: CompareLine,
+  context: Context,
+): Promise<SuiteLoad> {
+  const { sides } = await planSides([], { ...given, cleanUp: undefined }, config);
+  const problem = loadProblem(sides, context);
+  if (problem !== undefined) throw new ConfigurationError(problem);
+  for (const side of sides) await checkLoad(side);
+  const reader = new ArgumentReader();
+  const gated = [...new Set(metrics ?? given.metric)].map((metric) => reader.metric(metric, 'metrics'));
+  reader.done();
+  // The suite chose the prefix, and has its own rules for commands that do not get it.
+  for (const side of sides) side.notes = side.notes.filter((note) => !note.startsWith('--key-prefix'));
+  return { name, sides: sides.map(withOwnKeys), metrics: gated.length > 0 ? gated : undefined };
+}
+
+/** Two drivers may share one running store, where each has to clean up only its own keys. */
+function withOwnKeys(side: PlannedSide, index: number): PlannedSide {
+  if (!side.isClient) return side;
+  return {
+    ...side,
+    plan: withLoads(side.plan, (load) => ({ ...load, keyPrefix: `${load.keyPrefix}${index}:` })),
+  };
+}
+
+function loadProblem(
+  sides: readonly PlannedSide[],
+  { stores, keyPrefix, isBuiltIn }: Context,
+): string | undefined {
+  for (const [index, side] of sides.entries()) {
+    const { plan } = side;
+    const { store, cluster, endpoints, driver } = stores[index]!.plan;
+    for (const load of groupPlans(plan)) {
+      if (
+        !isDeepStrictEqual(
+          [load.store, load.cluster, load.endpoints, load.driver],
+          [store, cluster, endpoints, driver],
+        )
+      )
+        return 'all loads share one store and driver; choose them with flags or --config';
+      if (load.keyPrefix !== keyPrefix) return 'all loads share one key prefix; choose it with --key-prefix';
+    }
+    if (plan.thresholds.length > 0)
+      return 'thresholds need an uninterrupted load; check them without --suite';
+    if (plan.durationMs < loadDurationMsMin) return `the duration must be at least ${loadDurationMsMin}ms`;
+    const isolation = isolateLoad(side, { listsKeys: true, isBuiltIn });
+    if (isolation.kind === 'impossible' && !isBuiltIn) return isolation.reason;
+  }
+  // A suite makes up for its short runs with more pairs.
+  const obstacle = sliceObstacle(
+    sides.map((side) => ({
+      ...side,
+      plan: { ...side.plan, durationMs: side.plan.durationMs + slicedDurationsMs.seen },
+    })),
+  );
+  return obstacle?.canBeOverruled === false
+    ? `a suite runs in slices, which do not apply because ${obstacle.reason}; measure that without --suite`
+    : undefined;
+}

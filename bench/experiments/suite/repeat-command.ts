@@ -1,0 +1,26 @@
+// Writes the command line that measures one load of a suite again.
+import { redactCommand } from '../../../platform/redact.js';
+import { shellWord } from '../../../results/text/output-section.js';
+import { dashed, settingFlags } from '../../config/flags.js';
+import type { CompareLine } from '../compare/compare-line.js';
+import { defaultConfidence } from '../compare/compare-line.js';
+
+const outputOnly: readonly string[] = ['results', 'name'];
+
+/** The result ends with `--load`, and lacks the flags that only choose the output. */
+export function repeatCommand(command: 'run' | 'compare', given: CompareLine): string {
+  const names = [
+    ...settingFlags.filter((name) => !outputOnly.includes(name)),
+    ...(['config', 'metric', 'tolerance'] as const),
+    ...(given.confidence === defaultConfidence ? [] : (['confidence'] as const)),
+    ...(given.strict ? (['strict'] as const) : []),
+    'suite' as const,
+  ];
+  const words = names.flatMap((name) =>
+    [given[name] ?? []].flat().flatMap((value) => {
+      if (typeof value === 'boolean') return `--${value ? '' : 'no-'}${dashed(name)}`;
+      return [`--${dashed(name)}`, String(value)];
+    }),
+  );
+  return ['rkv', 'bench', command, ...redactCommand(words).map(shellWord), '--load'].join(' ');
+}

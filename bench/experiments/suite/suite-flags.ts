@@ -1,0 +1,26 @@
+// The flags that `bench compare` and `bench run` have for suites. The rest of this folder is imported on demand.
+
+export interface SuiteArguments {
+  suite?: string | undefined;
+  load?: string[] | undefined;
+}
+
+export const suiteFlags = {
+  suite: {
+    type: 'string',
+    requiresArg: true,
+    group: 'Suite:',
+    describe: 'Measure many named loads: kv (any driver), redis, or a file',
+  },
+  load: {
+    type: 'string',
+    array: true,
+    requiresArg: true,
+    group: 'Suite:',
+    describe: "Measure only these loads of the suite, such as eval or 'z*'; repeatable",
+  },
+} as const;
+
+export function asksForSuite({ suite, load }: SuiteArguments): boolean {
+  return (suite ?? load) !== undefined;
+}

@@ -1,0 +1,134 @@
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { ask } from '../../../drivers/redis/store/redis-store.js';
+import { conclude } from '../../../results/checks.js';
+import { suiteReportSchema } from '../../../results/suite.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { rkv, withFolder } from '../../testing/run-rkv.js';
+import { redisMissing, startRedis } from '../../testing/stores.js';
+import { runSeries } from '../series/run-series.js';
+import { SeriesNeeds } from '../series/series-needs.js';
+import { planSuite } from './plan-suite.js';
+import { SharedStores } from './shared-stores.js';
+
+const patient = { timeout: 600_000 };
+
+async function suiteOf(folder: string, line: string, ...args: string[]) {
+  const quick = ['--duration', '20ms', '--warm-up', '0s', '--no-busy-poll', '--no-charts', '--json'];
+  const { code, stdout, stderr } = await callRkv(['bench', ...line.split(' '), ...args, ...quick], folder);
+  expect(stdout, stderr).not.toBe('');
+  const { loads } = suiteReportSchema.parse(JSON.parse(stdout));
+  return { code, loads, states: Object.fromEntries(loads.map(({ name, state }) => [name, state])) };
+}
+
+/** Runs each load of the redis suite once, on a few keys. */
+async function tryLoads(url: string, base: string): Promise<[name: string, kind: string][]> {
+  const plan = await planSuite({
+    suite: 'redis',
+    store: [url],
+    keyGenerator: 'uniform_int:2',
+    workers: '2',
+    busyPoll: false,
+  });
+  const kinds: [string, string][] = [];
+  const given = { quiet: true, charts: false, verbose: false };
+  await runSeries({ kind: 'suite', given, needs: new SeriesNeeds(), base }, async (series) => {
+    const stores = new SharedStores(series, plan, series.signal);
+    try {
+      for (const load of plan.loads)
+        kinds.push([load.name, (await stores.visit(load, { kind: 'trial', index: 0, stretch: 1 })).kind]);
+    } finally {
+      await stores.close();
+    }
+    return { conclusion: conclude([]), isComplete: true };
+  });
+  return kinds;
+}
+
+test.skipIf(redisMissing)(
+  'the redis suite stays under its prefix on a running store, and cleans up',
+  patient,
+  () =>
+    withFolder(async (folder) => {
+      const redis = await startRedis();
+      const server = { host: '127.0.0.1', port: redis.port };
+      try {
+        // Redis itself logs every key outside the prefix, and every flush or change of its configuration.
+        await ask(
+          server,
+          ...'ACL SETUSER me on >pw ~rkv:* &rkv:* +@all -flushall -flushdb -config|set -function'.split(' '),
+        );
+        await ask(server, 'MSET', '1', 'mine', 'rkv:1', 'mine');
+        const kinds = await tryLoads(`redis://me:pw@127.0.0.1:${redis.port}`, folder);
+        expect(kinds.filter(([, kind]) => kind !== 'measured')).toEqual([['fcall', 'impossible']]);
+        const statistics = String(await ask(server, 'INFO', 'commandstats'));
+        expect(statistics).toContain('cmdstat_geosearch:');
+        expect(statistics).not.toMatch(/cmdstat_(?!cluster).*_calls=[1-9]/);
+        expect(await ask(server, 'ACL', 'LOG')).toEqual([]);
+        expect(await ask(server, 'DBSIZE')).toBe(2);
+        expect(await ask(server, 'MGET', '1', 'rkv:1')).toEqual(['mine', 'mine']);
+      } finally {
+        await redis.stop();
+      }
+    }),
+);
+
+test.skipIf(redisMissing)(
+  'a comparison tells missing commands from rejected ones, and sees memory',
+  patient,
+  () =>
+    withFolder(async (folder) => {
+      const { code, states } = await suiteOf(
+        folder,
+        'compare --suite redis --load incr,geodist,dump,memory-hash --tolerance 5% --junit junit.xml',
+        ...['--store', 'old=redis --rename-command INCR x'],
+        ...[
+          '--store',
+          'new=redis --rename-command GEOADD x --rename-command DUMP y --hash-max-ziplist-entries 0',
+        ],
+      );
+      expect(states).toEqual({ incr: 'skipped', geodist: 'broken', dump: 'broken', 'memory-hash': 'worse' });
+      expect(code).toBe(4);
+      expect(await readFile(join(folder, 'junit.xml'), 'utf8')).toMatch(
+        /tests="4" failures="3".*skipped="1"/,
+      );
+      expect(await readdir(join(folder, 'results'), { recursive: true })).toHaveLength(2);
+    }),
+);
+
+test.skipIf(redisMissing)('a load sees neither the keys nor the configuration of another', patient, () =>
+  withFolder(async (folder) => {
+    // Any leftover would cause WRONGTYPE or OOM.
+    const text = `
+      keyGenerator: uniform_int:1
+      loads:
+        string: { commands: { a: 'INCR {key}' } }
+        hash: { commands: { a: 'HSET {key} a 1' } }
+        full: { commands: { a: PING }, setup: [CONFIG SET maxmemory 1] }
+        alsoFull: { commands: { a: PING }, setup: [SET a 1, CONFIG SET maxmemory 1] }`;
+    await writeFile(join(folder, 'suite.yaml'), text);
+    const { states } = await suiteOf(folder, 'run --store redis --suite suite.yaml');
+    expect(Object.values(states)).toEqual(Array(4).fill('measured'));
+  }),
+);
+
+test('kv fails a custom server that crashes, in the load that crashes it', patient, () =>
+  withFolder(async (folder) => {
+    const testing = join(rkv, '../../dist/bench/testing');
+    const server = `'${process.execPath}' '${join(testing, 'line-server.js')}' {port}`;
+    const { code, states } = await suiteOf(
+      folder,
+      'compare --suite kv --load delete-missing --key-generator uniform_int:9999',
+      ...[
+        '--driver',
+        join(testing, 'line-driver.js'),
+        '--store',
+        `old=${server}`,
+        '--store',
+        `new=${server} crash`,
+      ],
+    );
+    expect([code, states]).toEqual([4, { 'delete-missing': 'broken' }]);
+  }),
+);
