@@ -13,7 +13,11 @@ export type { VerdictInput } from './verdict-input.js';
 /** Returns all flaws, most serious first. The most serious one decides the verdict. */
 export function verdictOf(input: VerdictInput): Verdict {
   const invalid = invalidFlaws(input);
-  if (invalid.length > 0) return { kind: 'INVALID', reasons: sentences(invalid), flaws: invalid };
+  if (invalid.length > 0) {
+    // A server that exited is the likely cause, so it is the one other flaw that is still worth stating.
+    const flaws = [...invalid, ...lostFlaws({ ...input, silences: [] })];
+    return { kind: 'INVALID', reasons: sentences(flaws), flaws };
+  }
   const limits = limitFlaws(input);
   const lost = [...lostFlaws(input), ...limits.filter(({ cause }) => cause === 'store')];
   const disturbed = disturbedFlaws(input);

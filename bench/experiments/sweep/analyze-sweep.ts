@@ -63,7 +63,11 @@ function requestedChecks(sweep: MeasuredSweep): Check[] {
       own.push({ run, check });
       byName.set(check.name, own);
     }
-  const hasGaps = sweep.runs.length < plannedRuns(sweep) || !sweep.runs.every(isUsable);
+  const unusable = sweep.runs.find((run) => !isUsable(run));
+  const hasGaps = sweep.runs.length < plannedRuns(sweep) || unusable !== undefined;
+  const example = unusable
+    ? `, first ${cellName(sweep, unusable)}: ${unusable.reason ?? unusable.verdict}`
+    : '';
   return [...byName.values()].map((own) => {
     const outcome = combineOutcomes(own.map(({ check }) => check.outcome));
     const same = own.filter(({ check }) => check.outcome === outcome);
@@ -74,7 +78,7 @@ function requestedChecks(sweep: MeasuredSweep): Check[] {
         reason: `${shareOfRuns(same.length, sweep)}, first ${cellName(sweep, run)}: ${check.reason}`,
       };
     return hasGaps
-      ? { ...check, outcome: 'inconclusive', reason: 'some runs are missing, failed or invalid' }
+      ? { ...check, outcome: 'inconclusive', reason: `some runs are missing, failed or invalid${example}` }
       : { ...check, reason: `met in ${counted(own.length, 'run')}` };
   });
 }
