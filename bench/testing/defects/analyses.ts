@@ -1,0 +1,138 @@
+// Feeds runs to the analysis of each command, and reduces its conclusion to what a user sees first.
+import type { Conclusion } from '../../../results/checks.js';
+import type { Results } from '../../../results/schema.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import { compareSides } from '../../experiments/compare/compare-sides.js';
+import { withAnswer } from '../../experiments/compare/comparison-answer.js';
+import { chooseGate, type Gate } from '../../experiments/compare/comparison-gate.js';
+import { judgeSlices } from '../../experiments/paired/judge-slices.js';
+import { runSearch } from '../../experiments/search/run-search.js';
+import { analyzeSweep } from '../../experiments/sweep/analyze-sweep.js';
+import { measuredRow } from '../../experiments/sweep/run-row.js';
+import { syntheticSweep } from '../../experiments/sweep/testing/synthetic-sweep.js';
+import { historyOf } from '../../experiments/trend/history.js';
+import { concludeRun } from '../../judge/conclude-run.js';
+import { parseThreshold, type Threshold, withThresholds } from '../../judge/threshold.js';
+import { metricValue, wholeRunMetric } from '../../statistics/index.js';
+import type { Command } from './defect-table.js';
+import { memoryFactorMax, steadyRate } from './steady-runs.js';
+
+export interface Evidence {
+  readonly plan: BenchPlan;
+  /** The runs of a healthy store, and as many of the store in question. */
+  readonly healthy: readonly Results[];
+  readonly tested: readonly Results[];
+}
+
+interface Answer {
+  readonly conclusion: Conclusion;
+  /** Everything that is held against the store at or beside the conclusion. */
+  readonly objections: readonly string[];
+}
+
+const rules = { confidence: 0.95, tolerance: 0.05, strict: false };
+const labels = ['healthy', 'tested'];
+
+/** Each returns the answers to one or more ways of asking, which must all meet the cell. */
+export const analyses: Readonly<Record<Command, (evidence: Evidence) => Answer[] | Promise<Answer[]>>> = {
+  run: (evidence) => [answerOf(concludeRun(withLimits(evidence)))],
+
+  'compare whole runs': (evidence) => {
+    const sides = [evidence.healthy, evidence.tested].map((runs, side) => ({ label: labels[side]!, runs }));
+    const comparison = compareSides(sides, { ...rules, design: 'pairs', metrics: gateOf(evidence).gated });
+    return [answerOf(withAnswer(comparison).conclusion)];
+  },
+
+  'compare in slices': (evidence) => {
+    const pairs = evidence.healthy.map((run, index) => ({
+      runs: [run, evidence.tested[index]!].map((results) => ({
+        results,
+        folder: '',
+        short: results,
+        long: results,
+        outsideShare: 0,
+      })),
+      sliceMs: 100,
+      longSliceMs: 1000,
+    }));
+    const comparison = judgeSlices(
+      { labels, pairs, seconds: 60, interrupted: false },
+      { ...rules, ...gateOf(evidence) },
+    );
+    return [answerOf(withAnswer(comparison).conclusion)];
+  },
+
+  sweep: ({ healthy, tested }) => {
+    const { conclusion, answer, cautions } = analyzeSweep({
+      ...syntheticSweep({
+        stores: labels,
+        run: ({ store, repeat }) => measuredRow((store === 'healthy' ? healthy : tested)[repeat]!, ''),
+      }),
+      mainMetric: 'p99_ms',
+    });
+    const differences = answer.filter((text) => /returned less|trails|leads|failed/.test(text));
+    return [answerOf(conclusion, [...differences, ...cautions])];
+  },
+
+  search: async (evidence) => {
+    const results = withLimits(evidence);
+    const settings = { from: steadyRate, to: steadyRate, repeats: 1, precision: 0.5 };
+    const { conclusion, trials } = (await runSearch({
+      start: {
+        slo: results.thresholds!.map(({ threshold }) => threshold),
+        settings,
+        confidence: rules.confidence,
+        workload: '',
+      },
+      earlier: [],
+      group: results.groups?.[0]?.name,
+      runAt: async () => ({ results, folder: '' }),
+      onTrial: () => {},
+      save: async () => {},
+    }))!;
+    // The check of a failed SLO repeats every threshold, so only the trials tell which one was missed.
+    return [
+      conclusion.exitCode === 0 ? answerOf(conclusion) : { conclusion, objections: trials[0]!.reasons },
+    ];
+  },
+
+  // The defect must show in its first night, and still when most runs have it.
+  history: ({ healthy, tested }) =>
+    [1, tested.length].map((nights) => {
+      const runs = [...healthy.slice(0, 8), ...tested.slice(0, nights)];
+      return answerOf(
+        historyOf(runs, wholeRunMetric('p50'), { ...rules, name: '', strict: true }).conclusion,
+      );
+    }),
+};
+
+function gateOf({ plan, healthy, tested }: Evidence): Gate {
+  return chooseGate(undefined, plan, (metric) =>
+    [healthy, tested].every(([run]) => Number(metricValue(run!, metric)) > 0),
+  );
+}
+
+/** Applies thresholds that name no operation and no group, as a user would write them without knowing the defect. */
+function withLimits({ healthy, tested }: Evidence): Results {
+  const rssBytes = healthy[0]!.store?.totals?.rssBytes;
+  const texts = [
+    'p99 < 50ms',
+    'errors < 1%',
+    ...(rssBytes ? [`store_rss_bytes < ${Math.round(memoryFactorMax * rssBytes)}B`] : []),
+  ];
+  return withThresholds(
+    tested[0]!,
+    texts.map((text) => parseThreshold(text) as Threshold),
+  );
+}
+
+function answerOf(conclusion: Conclusion, beside: readonly string[] = []): Answer {
+  const unmet = conclusion.checks
+    .filter(({ outcome }) => outcome !== 'passed')
+    .map(({ name, reason }) => `${name}: ${reason}`);
+  // A failure has to give its cause in the first line.
+  return {
+    conclusion,
+    objections: conclusion.exitCode === 0 ? [...unmet, ...beside] : [conclusion.headline],
+  };
+}

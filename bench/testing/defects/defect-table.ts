@@ -1,0 +1,124 @@
+// What a user needs from each command when the store has a defect. A cell follows from that need and never from what
+// the code does, so a cell that is not met is a bug in rkv. docs/reference/what-checks-see.md is the short version.
+import type { BenchCommandName } from '../../cli/bench-command.js';
+import type { LoadRole } from '../../config/client-groups.js';
+import type { Defect } from './defects.js';
+
+type Covering<Key extends string, Table extends Record<Key, string>> = Table[Key];
+
+/** The columns of each `rkv bench` command. A new command does not compile until it is listed here. */
+export type Command = Covering<
+  BenchCommandName,
+  Record<'run' | 'from' | 'replay', 'run'> & {
+    compare: 'compare in slices' | 'compare whole runs';
+    sweep: 'sweep';
+    search: 'search';
+    history: 'history';
+    // These draw no conclusion from a load.
+  } & Record<'trace' | 'runs' | 'show' | 'verify' | 'check' | 'list' | 'drivers', never>
+>;
+
+/** The same for what a load can do. Idle connections return nothing that could be judged. */
+export type LoadKind = Covering<
+  LoadRole,
+  { requests: 'plain' | 'groups' | 'custom driver'; produce: 'delivery'; consume: 'delivery'; idle: never }
+>;
+
+export type Cell =
+  /** The exit code is not 0, and the cause is given. */
+  | 'fails'
+  /** The exit code is 0, and the defect is named beside the conclusion. */
+  | 'named'
+  /** The exit code is 0, and nothing is named. */
+  | 'quiet'
+  /** As `quiet`, because the command has no evidence. */
+  | { readonly unseen: string };
+
+export type Cells = Readonly<Record<Command, Cell>>;
+
+interface Row {
+  /** What the command has to say. A failure for any other cause does not meet the cell. */
+  readonly cause: RegExp;
+  /** Set if `run` needs `--verify`. */
+  readonly isOfData?: true;
+  /** A string says why the defect cannot occur under this load. */
+  readonly loads: Readonly<Record<LoadKind, Cells | string>>;
+}
+
+/** Both methods of `compare` must agree. */
+function cells({ compare, ...others }: Omit<Cells, `compare ${string}`> & { compare: Cell }): Cells {
+  return { ...others, 'compare in slices': compare, 'compare whole runs': compare };
+}
+
+/** Groups and custom drivers must get everything that a plain load with a built-in driver gets. */
+function under(requests: Cells | string, delivery: Cells | string = requests): Row['loads'] {
+  return { plain: requests, groups: requests, 'custom driver': requests, delivery };
+}
+
+const needsVerify = { unseen: 'The values have the right size, and only `--verify` looks into them.' };
+
+const quiet = cells({ run: 'quiet', compare: 'quiet', sweep: 'quiet', search: 'quiet', history: 'quiet' });
+const broken = cells({ run: 'fails', compare: 'fails', sweep: 'fails', search: 'fails', history: 'fails' });
+/** A sweep or a search of a cache that evicts is a fair question, so it is answered, with the loss beside it. */
+const returnsLess = cells({
+  run: 'fails',
+  compare: 'fails',
+  sweep: 'named',
+  search: 'named',
+  history: 'fails',
+});
+const wrongData = cells({
+  run: 'fails',
+  compare: needsVerify,
+  sweep: needsVerify,
+  search: needsVerify,
+  history: needsVerify,
+});
+/** The defect breaks a threshold, but leaves the metrics that a comparison gates as they are. */
+const ungated = cells({ run: 'fails', compare: 'named', sweep: 'named', search: 'fails', history: 'named' });
+/** Pub/sub may lose messages, but no latency can pass without them. */
+const lostMessages = cells({
+  run: 'fails',
+  compare: 'fails',
+  sweep: 'named',
+  search: 'fails',
+  history: 'fails',
+});
+/** A history gates on one metric, which here is that of the requests. */
+const lateMessages = cells({
+  run: 'fails',
+  compare: 'fails',
+  sweep: 'named',
+  search: 'fails',
+  history: 'named',
+});
+
+const ofData = (cause: RegExp, own: Cells): Row => ({
+  cause,
+  isOfData: true,
+  loads: under(own, 'it stores no keys'),
+});
+const ofMessages = (cause: RegExp, own: Cells): Row => ({ cause, loads: under('it sends no messages', own) });
+const lostData = ofData(/missed|no-lost-writes/, returnsLess);
+const shortData = ofData(/got values of|integrity/, returnsLess);
+
+export const defectTable: Readonly<Record<Defect, Row>> = {
+  'no defect': { cause: /^$/, isOfData: true, loads: under(quiet) },
+  'drops writes': lostData,
+  'forgets some keys': lostData,
+  'forgets all keys': lostData,
+  'returns empty values': shortData,
+  'returns cut values': shortData,
+  "returns other keys' values": ofData(/integrity/, wrongData),
+  'is slow in a rare operation': {
+    cause: /put\.p50|p99 < /,
+    loads: under(ungated, 'it has only one operation'),
+  },
+  'stalls periodically': { cause: /p99/, loads: under(ungated) },
+  'leaks memory': { cause: /store_rss_bytes/, loads: under(ungated) },
+  crashes: { cause: /servers lost|errors <|operations failed/, loads: under(broken) },
+  'loses messages': ofMessages(/lost|missed|did not arrive/, lostMessages),
+  'repeats messages': ofMessages(/duplicated/, broken),
+  'cuts messages': ofMessages(/damaged/, broken),
+  'delays messages': ofMessages(/readers\.deliver/, lateMessages),
+};

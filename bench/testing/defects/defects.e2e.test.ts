@@ -1,0 +1,54 @@
+// Holds every command to the table of defects. Each defect is measured once under each load, and a defect of the
+// data once more with --verify. Those results then go to the analysis of every command.
+import { describe, test } from 'vitest';
+import type { Results } from '../../../results/schema.js';
+import { prepareRun } from '../../run/prepare-run.js';
+import { analyses, type Evidence } from './analyses.js';
+import { type Command, defectTable, type LoadKind } from './defect-table.js';
+import { defects } from './defects.js';
+import { configOf, type Experiment, measureDefect } from './measure-defect.js';
+import { steadyRuns } from './steady-runs.js';
+
+const baselines = new Map<string, Promise<Results>>();
+
+async function evidenceOf(experiment: Experiment): Promise<Evidence> {
+  const key = `${experiment.load} ${experiment.isVerified}`;
+  if (!baselines.has(key)) baselines.set(key, measureDefect({ ...experiment, defect: 'no defect' }));
+  const healthy = await baselines.get(key)!;
+  // Unverified, the row without a defect has a run of its own, so that it is not only compared with itself.
+  const tested =
+    experiment.defect === 'no defect' && experiment.isVerified ? healthy : await measureDefect(experiment);
+  return {
+    healthy: steadyRuns(healthy, 'no defect', healthy),
+    tested: steadyRuns(tested, experiment.defect, healthy),
+    plan: (await prepareRun(configOf(experiment), {})).plan,
+  };
+}
+
+const loadKinds = Object.keys(defectTable['no defect'].loads) as LoadKind[];
+
+// rkv reads a store's memory from /proc.
+describe.each(loadKinds)('%s', { concurrent: true, skip: process.platform !== 'linux' }, (load) => {
+  for (const defect of defects) {
+    const { cause, isOfData, loads } = defectTable[defect];
+    const cells = loads[load];
+    if (typeof cells === 'string') continue;
+    const needsVerify = isOfData === true && load !== 'delivery';
+    for (const isVerified of needsVerify ? [false, true] : [false])
+      test(`${defect}${isVerified ? ', verified' : ''}`, { concurrent: false }, async ({ expect }) => {
+        const evidence = await evidenceOf({ defect, load, isVerified });
+        for (const command of Object.keys(cells) as Command[]) {
+          if (command === 'run' && needsVerify && !isVerified) continue;
+          // What --verify finds in a run counts in every series.
+          const cell = isVerified ? cells.run : cells[command];
+          for (const { conclusion, objections } of await analyses[command](evidence)) {
+            const said = objections.join('; ');
+            const context = `${command}: ${conclusion.headline} [${said}]`;
+            if (cell === 'fails') expect.soft(conclusion.exitCode, context).not.toBe(0);
+            else expect.soft(conclusion.outcome, context).toBe('passed');
+            expect.soft(said, context).toMatch(cell === 'fails' || cell === 'named' ? cause : /^$/);
+          }
+        }
+      });
+  }
+});
