@@ -143,7 +143,11 @@ function tableLayers(
         yPx: side === undefined ? yPx : yPx - 7,
       },
       { ...quiet, text: fitName(side ?? '', roomPx, quiet), xPx: nameXPx, yPx: yPx + 9 },
-      ...values([text.a, text.b], yPx, plain),
+      ...values(
+        [text.a, text.b].map((value) => value.replace(' ops/s', '/s')),
+        yPx,
+        plain,
+      ),
       { ...plain, text: text.change, color, bold: true, xPx: changeXPx, yPx: yPx - 7 },
       { ...quiet, text: text.interval === '-' ? 'no interval' : text.interval, xPx: changeXPx, yPx: yPx + 9 },
       { ...quiet, text: text.finding, color, xPx: endXPx, yPx: yPx - 7, align: 'right' },
@@ -262,7 +266,7 @@ function rowLayers(
       ? [
           {
             data: alone,
-            mark: { type: 'rect', color: inkColors.grid },
+            mark: { type: 'rect', color: inkColors.axis, opacity: 0.3 },
             encoding: {
               x: { value: place(inverse(row.noise)) },
               x2: { value: place(row.noise) },

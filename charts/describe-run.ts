@@ -3,6 +3,7 @@
 import type { Conclusion } from '../results/checks.js';
 import { combinedOutage } from '../results/outage.js';
 import type { Results } from '../results/schema.js';
+import { formatLatencyMs } from '../results/text/formats.js';
 import { isLossLowerBound, lostWritesOf } from '../results/text/lost-writes.js';
 import { outageCell } from '../results/text/outage-text.js';
 import { loadText, resultText, storeText } from '../results/text/run-subject.js';
@@ -33,7 +34,13 @@ export function describeRun(results: Results | null, operation?: string): RunDes
   const { run, total, operations } = results;
   const measured = operation === undefined ? total : new Map(Object.entries(operations)).get(operation);
   const failure = storeFailure(results);
-  const parts = [run.name ?? [], loadText(results), lengthOf(run), failure ? [] : violationsOf(results)];
+  const parts = [
+    run.name ?? [],
+    loadText(results),
+    lengthOf(run),
+    timeoutOf(results),
+    failure ? [] : violationsOf(results),
+  ];
   return {
     line: parts.flat().join('  ·  '),
     facts: [...(measured ? [{ name: '', text: resultText(measured) }] : []), ...faultFacts(results)],
@@ -115,6 +122,12 @@ function violationsOf({ verification, conclusion }: Results): string[] {
     (verification.audit.skipped !== null || verification.audit.unread + verification.undecidedKeys > 0);
   if (found.length === 0) return [isInconclusive ? 'verification inconclusive' : 'verified: no violation'];
   return [`violations: ${found.map(([kind, many]) => `${count(many)} ${kind}`).join(', ')}`];
+}
+
+/** The length of an outage says little without the timeout that the cluster had. */
+function timeoutOf({ topology, faults = [] }: Results): string[] {
+  const timeoutMs = faults.length > 0 && topology?.failureTimeoutMs;
+  return timeoutMs ? [`failure timeout ${formatLatencyMs(timeoutMs)}`] : [];
 }
 
 function lengthOf(run: Results['run']): string {

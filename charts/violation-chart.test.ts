@@ -53,7 +53,7 @@ test('shows the sentence, a lane per client, short operations, and only the faul
   const texts = [...svg.matchAll(/>([^<]+)<\/text>/g)].map(([, text]) => text);
   expect(texts).toEqual(
     expect.arrayContaining([
-      'Violation on a cluster of three nodes: lost-write of key &lt;b&gt;',
+      'Violation on a cluster of three nodes: lost-write, key &lt;b&gt;',
       'The final read returned nothing at 9.00 s, 7.0 s after v1.1 was acknowledged.',
       'client 1',
       'client 2',

@@ -69,7 +69,7 @@ export function violationChart(proof: Proof, run: Results): TopLevelSpec {
   const lanesPx = (lines.length - 1) * linePx + faults.length * faultLabelPx;
   const { line, warning } = describeRun(run)!;
   const frame = {
-    title: `${titleOn('Violation', run)}: ${kind} of key ${key}`,
+    title: `${titleOn('Violation', run)}: ${kind}, key ${key}`,
     run: { line, warning: warning && { ...warning, reasons: '' } },
     leftPx,
     rightPx,

@@ -14,8 +14,11 @@ const operationsMin: Readonly<Record<LatencyField, number>> = {
   maxUs: 1,
 };
 
-function supports(row: Merged<LatencyRow>, field: LatencyField): boolean {
-  return Math.ceil((row.range?.most ?? row).n) >= operationsMin[field];
+/** A window may fall this far short before a line breaks, so that a rate near a limit gives no dashed line. */
+const gapShare = 0.8;
+
+function supports(row: Merged<LatencyRow>, field: LatencyField, share = 1): boolean {
+  return Math.ceil((row.range?.most ?? row).n) >= share * operationsMin[field];
 }
 
 /** Whether at least half of the windows with operations support the field. Fewer would give scattered dots. */
@@ -33,7 +36,7 @@ export function latencySamples(
   if (!isDrawable(rows, field)) return [];
   return windowSamples(
     rows,
-    (part, row) => (part.n > 0 && supports(row, field) ? Math.max(part[field], floorUs) : null),
+    (part, row) => (part.n > 0 && supports(row, field, gapShare) ? Math.max(part[field], floorUs) : null),
     onsets,
   );
 }

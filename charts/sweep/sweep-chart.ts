@@ -10,7 +10,7 @@ import {
   type SweepMetric,
   sweepVerdicts,
 } from '../../results/sweep.js';
-import { metricTexts, metricTitle, shownMetrics } from '../../results/sweep-text.js';
+import { isLead, metricTexts, metricTitle, shownMetrics } from '../../results/sweep-text.js';
 import { conclusionWarning } from '../describe-run.js';
 import { fitName, fitText, textWidth } from '../font.js';
 import type { PageFact } from '../page/page-run.js';
@@ -41,8 +41,8 @@ export function sweepCharts(sweep: Sweep): SweepChart[] {
   const [main = [], ...others] = metrics.map((metric) => {
     const [{ file }, title] = [metricTexts[metric], metricTitle(sweep, metric)];
     return across === undefined
-      ? paged(file, title, (page) => barChart(page, metric))
-      : paged(file, `${title} by ${across.name}`, (page) => metricChart(page, metric, across));
+      ? paged(file, title, (page) => barChart({ ...page, metric }, metric))
+      : paged(file, `${title} by ${across.name}`, (page) => metricChart({ ...page, metric }, metric, across));
   });
   const tradeOff = metrics.includes('p99_ms')
     ? paged('latency_throughput', 'p99 latency against throughput', (page) => tradeOffChart(page, across))
@@ -51,6 +51,8 @@ export function sweepCharts(sweep: Sweep): SweepChart[] {
 }
 
 interface Page {
+  /** Omitted for the chart of two metrics. */
+  readonly metric?: SweepMetric;
   readonly sweep: Sweep;
   readonly title: string;
   readonly panels: readonly SweepPanel[];
@@ -58,7 +60,7 @@ interface Page {
 
 /** Draws the header and the legend, and returns the position below them. */
 function startChart(
-  { sweep, title, panels }: Page,
+  { sweep, title, panels, metric }: Page,
   hasColorKey = true,
 ): { canvas: SweepCanvas; topPx: number } {
   const { repeats, confidence, load, conclusion } = sweep;
@@ -67,7 +69,7 @@ function startChart(
     stores: [sweep.stores.map(storeName).join('  ·  ')],
     line: `${load}  ·  ${spread}`,
     warning: conclusionWarning(conclusion),
-    facts: lossFacts(sweep),
+    facts: [...leadFacts(sweep, metric), ...lossFacts(sweep)],
   });
   const cells = panels.flatMap(cellsOf);
   const verdicts = sweepVerdicts.filter((verdict) => cells.some((cell) => cell.verdict === verdict));
@@ -78,6 +80,19 @@ function storeName({ label, facts }: Sweep['stores'][number]): string {
   const version = facts.version?.join(' / ') ?? 'unknown';
   if (version === 'unknown') return label;
   return version.toLowerCase().startsWith(`${label.toLowerCase()} `) ? version : `${label} (${version})`;
+}
+
+/** The highest line need not be a significant lead, so the header says where it is one. */
+function leadFacts({ stores, points, rankings }: Sweep, metric: SweepMetric | undefined): PageFact[] {
+  if (metric === undefined || stores.length < 2) return [];
+  const leads = rankings.filter((one) => one.metric === metric && isLead(one, stores.length));
+  if (leads.length === 0) return [{ name: '', text: 'No store was shown to be significantly best' }];
+  const leaders = [...new Set(leads.map(({ best }) => best))].map((label) =>
+    points.length === 1
+      ? label
+      : `${label} at ${leads.filter(({ best }) => best === label).length} of ${points.length} points`,
+  );
+  return [{ name: 'Significantly best', text: leaders.join(', ') }];
 }
 
 /** A chart is often shared without its report, so it names the stores that lost data too. */
@@ -195,9 +210,10 @@ function metricChart(
     const isDense = roomPx < 14;
     for (const [i, { color, cells }] of panel.series.entries()) {
       // Each series is shifted sideways by a few pixels, so that error bars and points do not overlap.
-      const shiftPx =
-        (i - (panel.series.length - 1) / 2) *
-        Math.min(scale.isNumeric ? 5 : 14, roomPx / 4 / panel.series.length);
+      const stepPx = scale.isNumeric
+        ? Math.min(5, roomPx / 4 / panel.series.length)
+        : Math.min(56, (0.7 * roomPx) / panel.series.length);
+      const shiftPx = (i - (panel.series.length - 1) / 2) * stepPx;
       let previous: [number, number] | undefined;
       for (const { step, cell } of cells.toSorted((a, b) => xPx(a.step) - xPx(b.step))) {
         const x = xPx(step) + shiftPx;
@@ -206,6 +222,9 @@ function metricChart(
         // There is nothing between two categories, so only numbers are connected.
         if (previous && here && scale.isNumeric)
           canvas.line(previous, here, { color, widthPx: isDense ? 1.2 : 2.2 });
+        // A bar needs an axis from zero, which latencies do not have.
+        if (here && !scale.isNumeric && !metric.endsWith('_ms'))
+          canvas.line([x, bottomPx], here, { color, widthPx: 0.88 * stepPx, opacity: 0.45 });
         if (estimate?.low != null && estimate.high !== null)
           canvas.line([x, yPx(estimate.low)], [x, yPx(estimate.high)], {
             color,
