@@ -25,6 +25,7 @@ test('npm run bench measures the bundled cluster and writes tables, charts and a
     expect(stderr).not.toMatch(/error/i);
     expect(stdout).toMatch(/^Benchmark finished\nNo Errors\n/m);
     expect(stdout).toMatch(/^all +[\d,]+ .* [\d.]+ (µs|ms) /m);
+    expect(stdout).toMatch(/\nOverview: .+overview\.png\n$/);
     const { files, text, results, current } = await readRunFiles(folder);
     const labels = ['get', 'get-own-puts', 'put'];
     expect(files).toEqual(

@@ -3,11 +3,16 @@
 // no gap. Each kind of machine has its own colour, line and periods.
 
 import type { TopLevelSpec } from 'vega-lite';
+import type { Conclusion } from '../results/checks.js';
 import { formatChange } from '../results/findings.js';
 import { counted } from '../results/format.js';
 import type { MetricUnit } from '../results/metrics.js';
+import type { Results } from '../results/schema.js';
+import { metricName } from '../results/text/metric-names.js';
+import { loadText, storeText } from '../results/text/run-subject.js';
 import { countAxis, countEncoding } from './axes.js';
 import { axisTicks, type ChartLayer, type PositionEncoding, textLayer } from './chart-layer.js';
+import { conclusionWarning } from './describe-run.js';
 import { fitText, textWidth } from './font.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
 import { inkColors, latencySeries } from './theme.js';
@@ -18,6 +23,9 @@ export interface ChartedHistory {
   /** The unit of the values. A share is between 0 and 1. */
   unit: MetricUnit;
   confidence: number;
+  /** The newest run, which names the store and the load. */
+  latest?: Results;
+  conclusion?: Conclusion;
   /** The minimum number of runs needed to detect a change. */
   runsNeeded?: number;
   /** Sorted oldest first. */
@@ -36,15 +44,19 @@ const machineColors = (['median', 'p99', 'mean', 'max', 'p95'] as const).map(
 const datePx = 110;
 
 export function historyChart(history: ChartedHistory): TopLevelSpec {
-  const { name, metric, runs, changes, confidence, runsNeeded = 0 } = history;
+  const { name, metric, runs, changes, confidence, runsNeeded = 0, latest, conclusion } = history;
   const found =
     runs.length < runsNeeded
       ? 'too few to detect a change'
       : `${counted(changes.length, 'significant change')} at ${Math.round(confidence * 100)}% confidence`;
   const line = `${counted(runs.length, 'run')}  ·  ${found}`;
   const frame = {
-    title: `${metric} of ${name}`,
-    run: { line, warning: null },
+    title: `${name}: ${metricName(metric)}`,
+    run: {
+      stores: latest === undefined ? [] : [`Latest run: ${storeText(latest)}  ·  ${loadText(latest)}`],
+      line,
+      warning: conclusion?.checks.some(({ required }) => required) ? conclusionWarning(conclusion) : null,
+    },
     lanesPx: lanePx * (Math.min(1, changes.length) + legendOf(runs).length),
     rightPx: 30,
   };

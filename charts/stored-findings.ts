@@ -6,6 +6,7 @@ import type { TopLevelSpec } from 'vega-lite';
 import { comparisonFileName, comparisonReportSchema } from '../results/findings.js';
 import type { Profile } from '../results/profile.js';
 import { readJson } from '../results/read-run.js';
+import { suiteFileName, suiteReportSchema } from '../results/suite.js';
 import { profileSection } from '../results/text/profile-section.js';
 import { comparisonChart } from './comparison-chart.js';
 import { drawProfiles } from './profile/draw-profiles.js';
@@ -13,6 +14,8 @@ import { saveChart, toSvg, writeChart } from './render.js';
 import { readReportAssets } from './report/assets.js';
 import { comparisonPage, type PageParts } from './report/comparison-page.js';
 import { sectionHtml } from './report/sections.js';
+import { suitePage } from './report/suite-page.js';
+import { suiteChart } from './suite-chart.js';
 
 interface StoredFindings {
   /** The chart's file name. */
@@ -24,6 +27,15 @@ interface StoredFindings {
 
 /** Returns undefined for a folder of any other kind. */
 export async function readFindings(folder: string): Promise<StoredFindings | undefined> {
+  if (existsSync(join(folder, suiteFileName))) {
+    const suite = await readJson(join(folder, suiteFileName), suiteReportSchema);
+    return {
+      file: 'suite.png',
+      spec: suiteChart(suite),
+      profiles: suite.profiles ?? [],
+      page: (parts) => suitePage(suite, parts),
+    };
+  }
   if (!existsSync(join(folder, comparisonFileName))) return undefined;
   const comparison = await readJson(join(folder, comparisonFileName), comparisonReportSchema);
   return {

@@ -16,7 +16,7 @@ import { needOwnNetwork } from '../faults/index.js';
 import { concludeRun } from '../judge/conclude-run.js';
 import { type JunitSuite, writeJunit } from '../report/files/index.js';
 import { openBrowser } from '../report/live/open-page.js';
-import { renderReport, unwrittenLines } from '../report/terminal/console-report.js';
+import { overviewLines, renderReport, unwrittenLines } from '../report/terminal/console-report.js';
 import { LiveView } from '../report/terminal/live-view.js';
 import { untilInterrupted } from '../run/interruption.js';
 import type { RunOutcome } from '../run/measured-run.js';
@@ -137,7 +137,9 @@ async function runAndReport(
   const { results } = outcome;
   // The JSON is printed last, so that it lists any chart that could not be written.
   if (given.json) console.log(JSON.stringify(results, null, 2));
-  else for (const line of unwrittenLines(results, reported)) console.log(line);
+  else
+    for (const line of [...unwrittenLines(results, reported), ...overviewLines(outcome.folder)])
+      console.log(line);
   if (given.junit !== undefined) await writeJunit(given.junit, junitSuiteOf(results));
   return outcome;
 }

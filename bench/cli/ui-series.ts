@@ -6,7 +6,10 @@ import { dirname, join, relative } from 'node:path';
 import { comparedLoad, comparisonTitle } from '../../charts/describe-comparison.js';
 import { type SeriesEntry, toneOf } from '../../charts/page/page-run.js';
 import { comparisonFileName, comparisonReportSchema } from '../../results/findings.js';
+import { counted } from '../../results/format.js';
 import { readJson } from '../../results/read-run.js';
+import { suiteFileName, suiteReportSchema } from '../../results/suite.js';
+import { sidesText } from '../../results/suite-text.js';
 import { plannedRuns, sweepFileName, sweepSchema } from '../../results/sweep.js';
 import { cellName, sweepTitle } from '../../results/sweep-text.js';
 import { readRuns, type StoredRun } from '../experiments/stored-runs.js';
@@ -21,6 +24,7 @@ interface StoredSeries {
 const readers: readonly [file: string, read: (path: string) => Promise<StoredSeries>][] = [
   [sweepFileName, readSweep],
   [comparisonFileName, readComparison],
+  [suiteFileName, readSuite],
 ];
 
 export function isSeries(folder: string): boolean {
@@ -82,6 +86,22 @@ async function readComparison(path: string): Promise<StoredSeries> {
         return { ...run, name: `${side}, run ${counts.get(side)}` };
       });
     },
+    report: () => missingReport(dirname(path)),
+  };
+}
+
+async function readSuite(path: string): Promise<StoredSeries> {
+  const { suite, sides, loads, seconds, conclusion } = await readJson(path, suiteReportSchema);
+  return {
+    entry: {
+      title: `Suite ${suite} on ${sidesText(sides)}`,
+      startedAt: new Date(Date.parse(await writtenAt(path)) - seconds * 1000).toISOString(),
+      load: counted(loads.length, 'load'),
+      runs: 0,
+      headline: conclusion.headline,
+      tone: toneOf(conclusion),
+    },
+    runs: async () => [],
     report: () => missingReport(dirname(path)),
   };
 }

@@ -4,6 +4,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import type { SuiteReport } from '../../results/suite.js';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
 import { callRkv } from '../testing/call-rkv.js';
 import { startRkv, until, withFolder } from '../testing/run-rkv.js';
@@ -217,6 +218,50 @@ test.skipIf(!hasBrowser)(
     });
   },
 );
+
+test.skipIf(!hasBrowser)('a suite is one entry, and its report folds the unchanged loads away', async () => {
+  await withFolder(async (folder) => {
+    const suite: SuiteReport = {
+      suite: 'kv',
+      sides: ['old', 'new'].map((label) => ({ label, version: null, started: true })),
+      confidence: 0.95,
+      tolerance: 0.05,
+      seconds: 9,
+      loads: (['broken', 'passed'] as const).map((state) => ({
+        name: `<${state}>`,
+        shape: '1 key',
+        state,
+        pairs: 4,
+        metrics: [],
+      })),
+      repeat: 'rkv bench compare',
+      conclusion: {
+        outcome: 'failed',
+        exitCode: 4,
+        checks: [],
+        headline: 'FAILED: new is broken in 1 of 2 loads',
+      },
+    };
+    await writeFile(join(folder, 'suite.json'), JSON.stringify(suite));
+    expect((await callRkv(['charts', '.'], folder)).stdout).toBe('suite.png\nreport.html\n');
+    const ui = startRkv(['ui', '.'], folder);
+    const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
+    await withBrowser(async (browser) => {
+      const { page, errors } = await newPage(browser);
+      await page.goto(address);
+      expect(await page.locator('article .failed').textContent()).toBe(suite.conclusion.headline);
+      await page.getByRole('link', { name: 'Suite kv' }).click();
+      await page.getByRole('cell', { name: '<broken>' }).waitFor();
+      const unchanged = page.getByRole('cell', { name: '<passed>' });
+      expect(await unchanged.isVisible()).toBe(false);
+      await page.locator('summary').click();
+      await unchanged.waitFor();
+      expect(errors).toEqual([]);
+    });
+    ui.child.kill('SIGINT');
+    await ui.ended;
+  });
+});
 
 test('rkv ui reports a missing folder', async () => {
   await withFolder(async (folder) => {

@@ -17,7 +17,8 @@ export function storeText({ store, target, topology, config, versions }: Results
   const label = store?.label ?? config.driver;
   // A store without a label has the name of its driver, and `redis` would be misleading for Valkey.
   const isImplied = label === config.driver || product.toLowerCase() === label.toLowerCase();
-  return (isImplied ? named : `${withoutFolders(label)} (${named})`) + nodes;
+  const quorums = / n=\d+ r=\d+ w=\d+/.exec(target.description)?.[0].replace(/^/, ',') ?? '';
+  return (isImplied ? named : `${withoutFolders(label)} (${named})`) + nodes + quorums;
 }
 
 /** Reduces absolute paths to their last part, because they mean nothing on the reader's machine. */

@@ -282,7 +282,7 @@ test('both reports start with the headline, and Markdown escapes labels', () => 
   expect(comparisonText(comparison).split('\n')[0]).toContain(comparison.conclusion.headline);
   const lines = comparisonMarkdown(comparison).split('\n');
   expect(lines[0]).toMatch(/^\*\*INCONCLUSIVE: rate of \\<i\\>: too few runs/);
-  expect(lines).toContain('| metric | `a\\|b` | `<i>` | effect | interval | p | finding | check |');
+  expect(lines).toContain('| metric | `a\\|b` | `<i>` | change | 95% interval | finding |');
   expect(lines.filter((line) => line.endsWith('| too few runs |'))).toHaveLength(3);
 });
 

@@ -1,4 +1,5 @@
 // Renders a sweep for the terminal and as Markdown.
+
 import { notableChecks } from '../../../results/checks.js';
 import type { Sweep } from '../../../results/sweep.js';
 import {
@@ -12,6 +13,7 @@ import {
   tableLegend,
 } from '../../../results/sweep-text.js';
 import { codeSpan, markdownTable, markdownText } from '../../../results/text/markdown.js';
+import { withoutAbsolutePaths } from '../../../results/text/portable-paths.js';
 import { checkLines, headlineLine } from '../../report/terminal/check-lines.js';
 import { plainText, textTable } from '../../report/terminal/text-table.js';
 
@@ -50,7 +52,7 @@ export function sweepMarkdown(sweep: Sweep): string {
   const bullets = (lines: readonly string[]): string[] => lines.map((line) => `- ${markdownText(line)}`);
   const faults = cells.length > rowsMax ? undefined : sweepFaultTable(sweep);
   const hasHeadline = conclusion.outcome !== 'passed' || conclusion.headline.startsWith('PASSED');
-  return [
+  const markdown = [
     [`### ${markdownText(sweepTitle(sweep))}`],
     hasHeadline ? [`**${markdownText(conclusion.headline)}**`] : [],
     bullets([...answer, ...cautions]),
@@ -71,6 +73,7 @@ export function sweepMarkdown(sweep: Sweep): string {
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n');
+  return withoutAbsolutePaths(markdown);
 }
 
 /** Escapes Markdown in a table cell, except for `|`, which `markdownTable` escapes. */

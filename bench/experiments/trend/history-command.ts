@@ -105,7 +105,7 @@ async function show(given: HistoryArguments): Promise<void> {
   for (const message of damaged) console.error(`Skipped: ${message}`);
   if (given.chart === undefined) return;
   const { drawHistory } = await import('../../../charts/index.js');
-  await drawHistory({ ...history, unit: unitOf(metric.statistic) }, given.chart);
+  await drawHistory({ ...history, unit: unitOf(metric.statistic), latest: own.at(-1)!.results }, given.chart);
 }
 
 /** Of several runs that match a prefix, such as a date, the first is accepted. */

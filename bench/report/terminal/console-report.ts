@@ -1,11 +1,13 @@
 // Lays out the report of a run for a terminal.
 
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { storeCosts } from '../../../charts/store-costs.js';
 import type { Conclusion } from '../../../results/checks.js';
 import { oneLine } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import { coloursFor } from '../../../results/text/colours.js';
-import { storeDataNotes, unwrittenNotes } from '../../../results/text/output-section.js';
+import { overviewFileName, storeDataNotes, unwrittenNotes } from '../../../results/text/output-section.js';
 import {
   type Marks,
   type Part,
@@ -57,6 +59,7 @@ export function renderReport(
     ...linesOf(report.operations),
     ...(results.profile === undefined ? [] : ['', ...linesOf(report.profile)]),
     ...rest.flatMap((lines, index) => (verbose || index === 0 ? ['', ...lines] : lines)),
+    ...overviewLines(folder),
   ].join('\n');
 }
 
@@ -136,4 +139,10 @@ export function storeDataLines(results: Parameters<typeof storeDataNotes>[0]): s
 export function unwrittenLines({ unwritten = [] }: Results, reported: Results['unwritten'] = []): string[] {
   const fresh = unwritten.filter(({ file }) => !reported.some((one) => one.file === file));
   return unwrittenNotes(fresh).flatMap((one) => textLines(one.note, one, {}));
+}
+
+/** Points to the overview if it was drawn, which happens after the rest of the report is printed. */
+export function overviewLines(folder: string): string[] {
+  const path = join(folder, overviewFileName);
+  return existsSync(path) ? [oneLine(`Overview: ${path}`, Number.POSITIVE_INFINITY)] : [];
 }
