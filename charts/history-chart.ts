@@ -41,7 +41,7 @@ const machineColors = (['median', 'p99', 'mean', 'max', 'p95'] as const).map(
   (name) => latencySeries[name].color,
 );
 /** The minimum distance between date labels. */
-const datePx = 110;
+const datePx = 135;
 
 export function historyChart(history: ChartedHistory): TopLevelSpec {
   const { name, metric, runs, changes, confidence, runsNeeded = 0, latest, conclusion } = history;

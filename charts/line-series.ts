@@ -22,17 +22,21 @@ export function windowSamples<Row extends WindowRow>(
 ): Sample[] {
   const samples: Sample[] = [];
   let endSeconds = rows[0]?.elapsedSeconds ?? 0;
+  let handledSeconds = 0;
   for (const [index, row] of rows.entries()) {
     const fromSeconds = row.elapsedSeconds - row.windowSeconds;
     // A difference of up to a tenth of a window is a rounding error, not a gap.
     if (index > 0 && fromSeconds - endSeconds > row.windowSeconds / 10)
       samples.push({ elapsedSeconds: (endSeconds + fromSeconds) / 2, value: null });
-    const onset = onsets.find(
-      (seconds) => seconds >= Math.min(fromSeconds, endSeconds) && seconds < row.elapsedSeconds,
-    );
+    // Windows end a little late, and one that barely overlaps a fault must not have its spike blamed on it. Errors
+    // that start in such a window are the fault's.
+    const startsHere = samples.at(-1)?.value === 0 && Boolean(valueIn(row, row));
+    const lastSeconds = row.elapsedSeconds - (startsHere ? 0 : row.windowSeconds / 10);
+    const onset = onsets.find((seconds) => seconds >= handledSeconds && seconds < lastSeconds);
+    handledSeconds = onset === undefined ? lastSeconds : row.elapsedSeconds;
     if (onset !== undefined && index > 0)
       samples.push({ elapsedSeconds: onset, value: samples.at(-1)!.value, hasNoDot: true });
-    const spanSeconds = onset === undefined ? row.windowSeconds : row.elapsedSeconds - onset;
+    const spanSeconds = Math.min(row.windowSeconds, row.elapsedSeconds - (onset ?? Number.NEGATIVE_INFINITY));
     const parts = row.range === undefined ? [row] : [row.range.least, row.range.most];
     for (const [part, values] of parts.entries()) {
       const elapsedSeconds = row.elapsedSeconds - spanSeconds * (1 - (part + 0.5) / parts.length);

@@ -86,9 +86,15 @@ test('draws no p99.9 from 80 samples', () => {
   expect(lineOf(1000, 80, 1000)).toEqual([7, null, 7]);
 });
 
-test.each([2, 2.1, 2.9])('errors do not rise before a fault at %d s', (onset) => {
+test.each([2, 2.1, 2.9, 2.999])('errors do not rise before a fault at %d s', (onset) => {
   const rows = [0, 0, 50, 90].map((errors, i) => latencyRow(i + 1, { errors }));
   const samples = windowSamples(rows, ({ errors }) => errors, [onset]);
   expect(samples.findLast(({ value }) => value === 0)!.elapsedSeconds).toBe(onset);
   expect(samples.find(({ value }) => value === 50)!.elapsedSeconds).toBeGreaterThan(onset);
+});
+
+test('a spike in the window before a fault stays before it', () => {
+  const rows = [5, 900, 5].map((maxUs, i) => latencyRow(i + 1, { maxUs }));
+  const samples = windowSamples(rows, ({ maxUs }) => maxUs, [1.999]);
+  expect(samples.map(({ elapsedSeconds }) => elapsedSeconds)).toEqual([0.5, 1.5, 1.999, 2.5]);
 });

@@ -230,6 +230,7 @@ test.skipIf(!hasBrowser)('a suite is one entry, and its report folds the unchang
       loads: (['broken', 'passed'] as const).map((state) => ({
         name: `<${state}>`,
         shape: '1 key',
+        reason: 'as measured',
         state,
         pairs: 4,
         metrics: [],
