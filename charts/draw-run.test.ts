@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -10,8 +10,8 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import yargs from 'yargs';
 import { latencyColumns, summaryColumns } from '../results/tables.js';
 import { chartsCommand } from './command.js';
-import { drawLatency, drawRun, drawSummary, drawThroughput } from './draw-run.js';
-import { sampleResults, sampleRun } from './testing/samples.js';
+import { drawAnswer, drawLatency, drawRun, drawSummary, drawThroughput } from './draw-run.js';
+import { sampleResults, sampleRun, sampleSearch } from './testing/samples.js';
 
 let directory: string;
 
@@ -242,3 +242,11 @@ describe('rkv charts', () => {
 function hashOf(bytes: Buffer): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
+
+it("names a search's store and load from one of its trials", { tags: 'slow' }, async () => {
+  await mkdir(join(directory, 'trials/one'), { recursive: true });
+  await rename(join(directory, 'results.json'), join(directory, 'trials/one/results.json'));
+  await writeFile(join(directory, 'search.json'), JSON.stringify(sampleSearch()));
+  const svg = await readFile(await drawAnswer(directory, join(directory, 'search.svg')), 'utf8');
+  expect(svg).toMatch(/>a cluster of three nodes met .*16 workers/);
+});

@@ -123,9 +123,9 @@ async function answerChart(directory: string): Promise<{ file: string; spec: Top
 
 /** Returns undefined if the runs were deleted or cannot be read. */
 async function lastRunIn(directory: string): Promise<Results | undefined> {
-  const paths = (await readdir(directory)).sort().map((name) => join(directory, name, 'results.json'));
-  const last = paths.findLast((path) => existsSync(path));
-  return last === undefined ? undefined : readResults(last).catch(() => undefined);
+  const names = await readdir(directory, { recursive: true });
+  const last = names.sort().findLast((name) => basename(name) === 'results.json');
+  return last === undefined ? undefined : readResults(join(directory, last)).catch(() => undefined);
 }
 
 async function histogramsIn(directory: string): Promise<Map<string, HistogramWindow[]>> {
