@@ -89,6 +89,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const data = new RunData({
       ...unmeasured,
       found,
+      isBrief,
       onWrites,
       pause: options.pause,
       preloadOf: verification && ((load, part) => verification.preloadOptions(load, part)),

@@ -14,7 +14,14 @@ import type { Series, SeriesRun } from '../series/series.js';
 import { allCpus, pinStores } from './pin-pair.js';
 import { needsOwnThreads, sameServerReason } from './slice-obstacle.js';
 import { type SlicedRun, SlicedSide } from './sliced-side.js';
-import { chooseSliceMs, slicedPlan, sliceEnds, sliceMsMin, watchedGroups } from './timetable.js';
+import {
+  briefSliceMs,
+  chooseSliceMs,
+  slicedPlan,
+  sliceEnds,
+  sliceMsMin,
+  watchedGroups,
+} from './timetable.js';
 
 export interface PairOptions {
   readonly series: Pick<Series, 'run' | 'signal'>;
@@ -30,6 +37,7 @@ export interface PairOptions {
   /** A caller that keeps its stores for several loads also keeps their threads, and pins both itself. */
   readonly ownThreads?: readonly SharedThreads[] | undefined;
   readonly skipsPinning?: boolean;
+  readonly hasBriefSlices?: boolean;
 }
 
 export interface Pair {
@@ -127,7 +135,7 @@ class RunningPair {
     if (new Set(pids).size < pids.length) return { kind: 'unsuitable', reason: sameServerReason };
     if (!(await this.#unlessEnded(Promise.all(sides.map(({ load }) => load.begin())))))
       return { kind: 'interrupted' };
-    return this.#alternate();
+    return this.#options.hasBriefSlices ? this.#alternateBriefly() : this.#alternate();
   }
 
   end(isComplete: boolean): void {
@@ -182,7 +190,7 @@ class RunningPair {
 
   async #alternate(): Promise<Alternation> {
     const sides = this.#sides;
-    const { warmUpMs, durationMs, reportIntervalMs } = this.#planned[0]!.plan;
+    const { warmUpMs, reportIntervalMs } = this.#planned[0]!.plan;
     for (const side of sides) side.mark('from');
     await SlicedLoad.run(this.#rounds(sliceEnds(0, warmUpMs, sliceMsMin)).flat());
     const latencyMs = Math.max(...sides.map((side) => side.latencyMs));
@@ -203,6 +211,27 @@ class RunningPair {
       await SlicedLoad.run(rounds.slice(0, -1).flat());
       await this.#runWatched(rounds.at(-1)!, sliceMs);
     }
+    return this.#finish(sliceMs);
+  }
+
+  /** Brief slices are too short to show what a store does between them, so the warm-up is watched instead. */
+  async #alternateBriefly(): Promise<Alternation> {
+    const sides = this.#sides;
+    const { warmUpMs } = this.#planned[0]!.plan;
+    const warmUp = this.#rounds(sliceEnds(0, warmUpMs, sliceMsMin));
+    await SlicedLoad.run(warmUp.slice(0, -2).flat());
+    for (const round of warmUp.slice(-2)) await this.#runWatched(round, warmUpMs / warmUp.length);
+    const sliceMs = briefSliceMs(Math.max(...sides.map((side) => side.latencyMs)));
+    const turns = this.#rounds(sliceEnds(warmUpMs, this.#longFromMs, sliceMs)).flat();
+    for (const side of sides) side.mark('from');
+    await SlicedLoad.run(turns);
+    return this.#finish(sliceMs);
+  }
+
+  /** Runs the long slices, if there are any. */
+  async #finish(sliceMs: number): Promise<Alternation> {
+    const sides = this.#sides;
+    const { warmUpMs, durationMs } = this.#planned[0]!.plan;
     for (const side of sides) side.mark('short');
     await SlicedLoad.run(this.#rounds([warmUpMs + durationMs]).flat());
     for (const side of sides) side.mark('all');

@@ -6,7 +6,7 @@ import { mayBeInProcess } from '../../load/in-process.js';
 import { isConstant } from '../../workload/schedule/index.js';
 import type { SeriesRun } from '../series/series.js';
 import { loopbackAddress } from './listening-processes.js';
-import { windowMsMin, windowsPerRun } from './timetable.js';
+import { sliceMsMin, windowsPerRun } from './timetable.js';
 
 export interface SliceObstacle {
   /** Completes the sentence "rkv uses whole runs, because ...". */
@@ -17,7 +17,7 @@ export interface SliceObstacle {
 
 type Rule = readonly [reason: string, applies: (run: SeriesRun) => boolean];
 
-const durationMsMin = windowsPerRun * windowMsMin;
+const durationMsMin = 4 * windowsPerRun * sliceMsMin;
 
 function inAnyGroup(applies: (group: ClientGroup) => boolean): Rule[1] {
   return ({ plan }) => groupsOf(plan).some(applies);

@@ -14,7 +14,6 @@ export const slicedDurationsMs = { seen: 2000, unseen: 4000 };
 /** The shorter the slices, the more of the machine's noise the sides share, and the more switching costs. */
 export const sliceMsMin = 5;
 export const windowsPerRun = 8;
-export const windowMsMin = 4 * sliceMsMin;
 
 /** A slice lasts this many median service times, so that little of it goes into filling and draining. */
 const latenciesPerSlice = { wanted: 25, min: 5 };
@@ -35,7 +34,7 @@ export function defaultDurationMs(runs: readonly SeriesRun[]): number {
 /** Adapts a plan to slices. Its duration stays the same, apart from rounding. */
 export function slicedPlan(plan: BenchPlan): BenchPlan {
   // Closing a window takes time from a slice, so the brief runs of a suite have fewer.
-  const windows = [windowsPerRun, 4].find((count) => plan.durationMs >= count * windowMsMin) ?? 2;
+  const windows = [windowsPerRun, 4].find((count) => plan.durationMs >= count * 3 * sliceMsMin) ?? 2;
   const windowMs = Math.round(plan.durationMs / windows);
   return {
     ...plan,
@@ -51,6 +50,14 @@ export function chooseSliceMs(windowMs: number, latencyMs: number): number | und
   if (windowMs < latenciesPerSlice.min * latencyMs) return undefined;
   const wantedMs = Math.max(sliceMsMin, latenciesPerSlice.wanted * latencyMs);
   return windowMs / Math.max(1, Math.floor(windowMs / wantedMs));
+}
+
+/**
+ * A run of a tenth of a second has too few ordinary slices to average out the machine's noise. Slices of about one batch
+ * of requests make its CPU time three times as precise.
+ */
+export function briefSliceMs(latencyMs: number): number {
+  return Math.max(0.4, latencyMs);
 }
 
 /** Returns the ends of slices of about `sliceMs` that fill the time exactly. */

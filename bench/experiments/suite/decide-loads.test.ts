@@ -77,6 +77,6 @@ test(
     ]);
     for (const { outlooks } of all)
       expect(outlooks.flatMap(({ state }, load) => (state === 'failed' ? load : []))).toEqual([0, 1]);
-    expect(all.filter(({ outlooks }) => outlooks[2]!.pairs <= 8).length).toBeGreaterThanOrEqual(45);
+    expect(all.filter(({ outlooks }) => outlooks[2]!.pairs <= 10).length).toBeGreaterThanOrEqual(45);
   },
 );

@@ -94,6 +94,9 @@ export function nextLoads<Load extends { readonly outlook: Outlook }>(loads: rea
     Math.max(outlook.pairs + 1, outlook.pairsToFail) <= pairsMax;
   const mayPass = ({ outlook }: Load): boolean =>
     Math.max(outlook.pairs + 1, outlook.pairsToPass) <= near.pairsToPass;
+  // One outlier among the first pairs makes a clear regression look far from its decision.
+  const isScreened = ({ outlook: { pairs, pairsToFail } }: Load): boolean =>
+    pairs >= pairsMin + (pairsToFail <= 2 * pairsMax ? near.morePairs : 0);
   if (failures.length === 0 && !open.some(mayFail)) return open;
-  return open.filter((load) => load.outlook.pairs < pairsMin || mayFail(load) || mayPass(load));
+  return open.filter((load) => !isScreened(load) || mayFail(load) || mayPass(load));
 }

@@ -174,6 +174,7 @@ function judgeEffects(
   const metrics = judged.map(metricReport);
   if (outlook.state === 'open' || outlook.state === 'stuck') {
     const reason = judged
+      .filter(({ decision }, at) => at === 0 || decision.state === 'biased')
       .map(({ effect, decision }) => biasText({ ...effect, decision }, [base.label, side.label]))
       .find(Boolean);
     return {

@@ -42,7 +42,7 @@ export interface SuitePlan {
 export const loadDurationMsMin = 4 * sliceMsMin;
 /** An in-process store is compiled again for each load, and rkv measures its own cost only in runs of a second. */
 const defaultTimes = {
-  server: { duration: '240ms', warmUp: '60ms' },
+  server: { duration: '240ms', warmUp: '60ms', busyPoll: false },
   inProcess: { duration: '800ms', warmUp: '200ms' },
 };
 /** These would turn all loads into the same one. */

@@ -20,7 +20,7 @@ const fill = {
   intset: (size: number) => `SADD {key} ${repeated(size, (i) => `${i}`)}`,
   zset: (size: number, key = '{key}') => `ZADD ${key} ${repeated(size, (i) => `${i}.37 m${i}`)}`,
   stream: (size: number) => repeated(size, (i) => `XADD {key} ${i}-1 sensor ${i} text ${text}`, ' ; '),
-  hll: (size: number, key = '{key}') => `PFADD ${key} ${repeated(size, (i) => `e${i}`)}`,
+  hll: (size: number) => `PFADD {key} ${repeated(size, (i) => `e${i}`)}`,
 };
 
 const strings = data(1000, fill.string);
@@ -31,7 +31,7 @@ const tenStrings = `MSET ${repeated(10, (i) => `{key}:${i} {value}`)}`;
 const smallHashes = data(200, fill.hash(20));
 const largeHashes = data(8, fill.hash(600));
 const smallLists = data(200, fill.list(20));
-const largeLists = data(4, fill.list(2000));
+const largeLists = data(4, fill.list(1000));
 const intsets = data(50, fill.intset(100));
 const smallSets = data(200, fill.set(20));
 const largeSets = data(10, `${fill.set(200)} ; ${fill.set(200, '{key}:b', 100)}`);
@@ -39,7 +39,7 @@ const smallZsets = data(100, fill.zset(20));
 const largeZsets = data(10, `${fill.zset(200)} ; ${fill.zset(200, '{key}:b')}`);
 const integerZsets = data(10, `ZADD {key} ${repeated(200, (i) => `${i} m${i}`)}`);
 const lexZsets = data(10, `ZADD {key} ${repeated(200, (i) => `0 m${i}`)}`);
-const streams = data(10, `${fill.stream(200)} ; XGROUP CREATE {key} g $`);
+const streams = data(10, `${fill.stream(110)} ; XGROUP CREATE {key} g $`);
 const places = data(
   10,
   `GEOADD {key} ${repeated(200, (i) => `13.${100 + i} 52.${100 + ((i * 37) % 200)} m${i}`)}`,
@@ -64,8 +64,8 @@ function memory(keys: number, command: string): object {
 }
 
 export const redisSuite = {
-  duration: '80ms',
-  warmUp: '20ms',
+  duration: '60ms',
+  warmUp: '15ms',
   workers: 64,
   connections: 'shared',
   keyGenerator: 'uniform_int:1000',
@@ -107,7 +107,7 @@ export const redisSuite = {
     'lpush-rpop-small': load(`LPUSH {key} 0${text} ; RPOP {key}`, smallLists),
     'lmove-large': load('LMOVE {key} {key} LEFT RIGHT', largeLists),
     'lrange-small': load('LRANGE {key} 0 -1', smallLists),
-    'lrange-large': load('LRANGE {key} 900 1199', largeLists, shallow),
+    'lrange-large': load('LRANGE {key} 400 699', largeLists, shallow),
     'linsert-lrem-large': load(`LINSERT {key} BEFORE 500${text} x ; LREM {key} 1 x`, largeLists, shallow),
 
     'sadd-srem-intset': load('SADD {key} 0 ; SISMEMBER {key} {int:1:100} ; SREM {key} 0', intsets),
@@ -132,7 +132,7 @@ export const redisSuite = {
     zrangebylex: load('ZRANGEBYLEX {key} [m11 (m12', lexZsets),
     zunionstore: load('ZUNIONSTORE {key}:c 2 {key} {key}:b WEIGHTS 1 2', largeZsets, { workers: 2 }),
 
-    'xadd-maxlen': load(`XADD {key} MAXLEN 200 * sensor 1 text ${text}`, streams),
+    'xadd-maxlen': load(`XADD {key} MAXLEN 110 * sensor 1 text ${text}`, streams),
     xrange: load('XRANGE {key} 50 + COUNT 50', streams, shallow),
     'xreadgroup-xack': load(
       'XGROUP SETID {key} g 0 ; XREADGROUP GROUP g c COUNT 2 STREAMS {key} > ; XACK {key} g 1-1 2-1',
@@ -147,7 +147,7 @@ export const redisSuite = {
     'pfadd-sparse': load('PFADD {key} e{int:1:100}', data(50, fill.hll(100))),
     'pfcount-dense': load(
       'PFCOUNT {key} {key}:b',
-      data(1, `${fill.hll(3000)} ; ${fill.hll(3000, '{key}:b')}`),
+      data(1, `${fill.hll(2000)} ; PFMERGE {key}:b {key}`),
       shallow,
     ),
     geodist: load('GEODIST {key} m{int:1:200} m{int:1:200} km', places),

@@ -4,6 +4,7 @@ import { ExitCode } from '../../../platform/exit-codes.js';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
 import { groupPlans, threadsOf } from '../../config/client-groups.js';
+import { isPaced } from '../../load/dispatch-load.js';
 import { mayBeInProcess } from '../../load/in-process.js';
 import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { servedPlan } from '../../run/run-bench.js';
@@ -47,8 +48,8 @@ export class SharedStores {
   #ownThreads: readonly SharedThreads[] | undefined;
   #stores: (StartedStore | undefined)[] = [];
   readonly #listsKeys: boolean[] = [];
-  /** The most cores that a store used in the trial of any load. */
-  #usedCores = 0;
+  /** The cores that each side used in the trial of each load. */
+  readonly #usedCores: number[][] = [[], []];
   #starts = 0;
 
   /** `signal` must include that of the series. */
@@ -122,7 +123,7 @@ export class SharedStores {
     if (kind === 'trial') return;
     const threads = Math.max(...this.#suite.loads.map((load) => threadsOf(load.sides[0]!.plan)));
     const pinning = pinStores(
-      this.#stores.map((store) => ({ store, usedCores: this.#usedCores })),
+      this.#stores.map((store, side) => ({ store, usedCores: upperQuartile(this.#usedCores[side]!) })),
       threads,
     );
     if (pinning !== undefined)
@@ -140,7 +141,7 @@ export class SharedStores {
       const { product, version } = results.store ?? {};
       this.versions[side] ??= version ? `${product ?? ''} ${version}`.trim() : null;
       const { cpuUs = 0, seconds = 1 } = short.store?.totals ?? {};
-      this.#usedCores = Math.max(this.#usedCores, cpuUs / 1e6 / seconds);
+      this.#usedCores[side]!.push(cpuUs / 1e6 / seconds);
     }
   }
 
@@ -177,6 +178,8 @@ export class SharedStores {
       hasLongSlice: request.kind === 'long',
       isForced: true,
       skipsPinning: true,
+      // A trial's slices must let a store use all of its cores.
+      hasBriefSlices: request.kind !== 'trial' && sides.length > 1 && sides.every(suitsBriefSlices),
     });
     for (const [at, problem] of leftovers)
       if (!startsStore(sides[at]!.plan))
@@ -186,6 +189,15 @@ export class SharedStores {
         );
     return { visit: errors.size > 0 ? failedVisit(errors) : pair, isClean: leftovers.size === 0 };
   }
+}
+
+function suitsBriefSlices({ plan, found }: SeriesRun): boolean {
+  return threadsOf(plan) === 1 && !groupPlans(plan).some(isPaced) && !mayBeInProcess(plan, found.driver);
+}
+
+/** A single thread seems to be several in a few trials, for example while it is being compiled. */
+function upperQuartile(values: readonly number[]): number {
+  return values.toSorted((a, b) => b - a)[values.length >> 2] ?? 0;
 }
 
 function timed(plan: BenchPlan, { kind, stretch }: VisitRequest): BenchPlan {

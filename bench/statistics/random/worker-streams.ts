@@ -15,8 +15,26 @@ export interface WorkerStreams {
   readonly own: Random;
 }
 
+/** Jumps are slow, and a suite opens the same few workers thousands of times. */
+const unused = new Map<string, WorkerStreams>();
+const unusedMax = 256;
+
 /** Creates the streams of a worker. IDs start at 1. Throws for an unknown algorithm. */
-export function workerStreams(algorithm: string, [a, b, c]: Seed, workerId: number): WorkerStreams {
+export function workerStreams(algorithm: string, seed: Seed, workerId: number): WorkerStreams {
+  const name = `${algorithm} ${seed} ${workerId}`;
+  const streams = unused.get(name) ?? seededStreams(algorithm, seed, workerId);
+  if (unused.size < unusedMax) unused.set(name, streams);
+  const { operation, key, value, arrival, own } = streams;
+  return {
+    operation: operation.clone(),
+    key: key.clone(),
+    value: value.clone(),
+    arrival: arrival.clone(),
+    own: own.clone(),
+  };
+}
+
+function seededStreams(algorithm: string, [a, b, c]: Seed, workerId: number): WorkerStreams {
   const operation = createRandom(algorithm, [a + workerId, b + workerId, c + workerId]);
   const key = jumped(operation);
   const value = jumped(key);

@@ -19,7 +19,7 @@ import { StoreReadings, withoutUndefined } from './store-readings.js';
 interface StoreProbeOptions {
   plan: BenchPlan;
   driver: DriverReference;
-  /** If false, only the store's processes are read. */
+  /** If false, nothing is read, because the caller reads the store's CPU time itself. */
   asksStore?: boolean | undefined;
   /** Undefined unless rkv started the store. */
   started: { product: string; pinning?: StoreReport['pinning'] | undefined; pids(): number[] } | undefined;
@@ -194,6 +194,7 @@ export class StoreProbe {
 
   #readProcess(edge: Edge | undefined): void {
     const { started } = this.#options;
+    if (this.#options.asksStore === false) return;
     const usage = started && this.#usage.read(started.pids());
     if (usage === undefined) return;
     this.#hasProcess = true;
