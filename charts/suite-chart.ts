@@ -6,7 +6,8 @@ import { percent } from '../results/format.js';
 import type { LoadReport, SuiteReport } from '../results/suite.js';
 import { metricText, metricTitle, regressionOf, sidesText } from '../results/suite-text.js';
 import { axisTicks, type ChartLayer, type PositionEncoding } from './chart-layer.js';
-import { fitText } from './font.js';
+import { conclusionWarning } from './describe-run.js';
+import { fitName, fitText } from './font.js';
 import { type FrameArea, framedChart } from './framed-chart.js';
 import { inkColors, outcomeColors } from './theme.js';
 
@@ -48,7 +49,7 @@ export function suiteChart(report: SuiteReport): TopLevelSpec {
     const ownPx = isThin ? thinRowPx : rowPx;
     heightPx += ownPx;
     return {
-      name: isThin ? '' : fitText(load.name, leftPx - 24, { sizePx: 12 }),
+      name: isThin ? '' : fitName(load.name, leftPx - 24, { sizePx: 12 }),
       text: isThin ? '' : fitText(rowText(load), rightPx - 20, { sizePx: 12 }),
       color: colors[load.state],
       yPx: heightPx - ownPx / 2,
@@ -60,9 +61,14 @@ export function suiteChart(report: SuiteReport): TopLevelSpec {
     sidesText(sides),
     ...(sides.length > 1 ? [`${percent(confidence)} intervals`] : []),
   ];
+  const warning = conclusionWarning(conclusion);
   const frame = {
-    title: conclusion.headline,
-    run: { line: line.join('  ·  '), warning: null },
+    title: conclusion.headline.replace(/^[A-Z]+: /, ''),
+    run: {
+      line: line.join('  ·  '),
+      warning: warning && { ...warning, reasons: '' },
+      approval: sides.length > 1 ? 'PASSED' : undefined,
+    },
     lanesPx: 0,
     leftPx,
     rightPx,

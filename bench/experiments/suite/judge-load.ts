@@ -65,7 +65,7 @@ export function judgeError(
   error: { side: number; reason: string },
   isFirst: boolean,
 ): Judgement {
-  const reason = `${sides[error.side]!.label}: ${error.reason.replace(/, with args beginning with.*?(\)?)$/, '$1')}`;
+  const reason = `${sides[error.side]!.label}: ${error.reason.replace(/(the command ".{30}).+" failed/, '$1…" failed').replace(/, with args beginning with.*?(\)?)$/, '$1')}`;
   if (isFirst && error.side === 0 && lackingPattern.test(error.reason))
     return withoutSamples('skipped', reason);
   return withoutSamples(error.side === sides.length - 1 ? 'broken' : 'undecided', reason);

@@ -1,6 +1,7 @@
 // `--suite` of `rkv bench compare` and `rkv bench run`.
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { type SuiteReport, suiteFileName } from '../../../results/suite.js';
+import { withoutAbsolutePaths } from '../../../results/text/portable-paths.js';
 import { groupPlans } from '../../config/client-groups.js';
 import { flagText } from '../../config/flags.js';
 import { profileWish } from '../../config/profile-flags.js';
@@ -155,5 +156,8 @@ function worstLoads(report: SuiteReport, { loads }: SuitePlan): SuiteLoad[] {
 function print(report: SuiteReport, { json, markdown }: CompareLine): void {
   const profiles = profilesText(report.profiles ?? [], { markdown });
   if (json) console.log(JSON.stringify(report, null, 2));
-  else console.log(`${markdown ? suiteMarkdown(report) : suiteText(report)}\n\n${profiles}`.trimEnd());
+  else
+    console.log(
+      `${markdown ? withoutAbsolutePaths(suiteMarkdown(report)) : suiteText(report)}\n\n${profiles}`.trimEnd(),
+    );
 }

@@ -76,9 +76,9 @@ export class SharedStores {
     if (impossible !== undefined) return impossible;
     const { visit, isClean } = await this.#measure(load, request);
     if (visit.kind === 'measured' && kind === 'trial') this.#learn(visit);
-    const hasLost = this.#stores.some((store) => store !== undefined && store.lost.length > 0);
-    if (!isClean || hasLost || this.needsRestart(load)) await this.#stopStores();
-    return visit;
+    const crashed = this.#stores.findIndex((store) => store !== undefined && store.lost.length > 0);
+    if (!isClean || crashed >= 0 || this.needsRestart(load)) await this.#stopStores();
+    return crashed < 0 ? visit : { kind: 'error', side: crashed, reason: 'the store stopped unexpectedly' };
   }
 
   needsRestart(load: SuiteLoad): boolean {

@@ -7,10 +7,13 @@ import { suiteReportSchema } from '../../../results/suite.js';
 import { callRkv } from '../../testing/call-rkv.js';
 import { rkv, withFolder } from '../../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../../testing/stores.js';
-import { runSeries } from '../series/run-series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
-import { planSuite } from './plan-suite.js';
-import { SharedStores } from './shared-stores.js';
+
+/** Load threads start only from compiled code. */
+const built = (path: string) => import(join(rkv, '../../dist/bench/experiments', path));
+const { runSeries }: typeof import('../series/run-series.js') = await built('series/run-series.js');
+const { planSuite }: typeof import('./plan-suite.js') = await built('suite/plan-suite.js');
+const { SharedStores }: typeof import('./shared-stores.js') = await built('suite/shared-stores.js');
 
 const patient = { timeout: 600_000 };
 
@@ -28,7 +31,7 @@ async function tryLoads(url: string, base: string): Promise<[name: string, kind:
     suite: 'redis',
     store: [url],
     keyGenerator: 'uniform_int:2',
-    workers: '2',
+    workers: '4',
     busyPoll: false,
   });
   const kinds: [string, string][] = [];
