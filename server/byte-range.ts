@@ -20,3 +20,9 @@ export function rangeOf(bytes: Buffer): ByteRange {
 }
 
 const nothing = Buffer.alloc(0);
+
+/** Byte and word views of the same memory. */
+export interface WordMemory {
+  readonly bytes: Buffer;
+  readonly words: Int32Array;
+}

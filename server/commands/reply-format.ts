@@ -230,6 +230,6 @@ function writeVersion(writer: ReplyWriter, { record }: RequestOutcome): void {
 }
 
 function writeValue(writer: ReplyWriter, { kind, record }: RequestOutcome): void {
-  if (kind === 'found') writer.bulk(record.value, record.valueStart, record.valueEnd);
+  if (kind === 'found') writer.bulk(record.value, record.valueStart, record.valueEnd, record.memory);
   else writer.null();
 }

@@ -27,6 +27,22 @@ describe('the reply writer', () => {
     expect(written((writer) => writer.text('é'))).toBe('$2\r\n\xc3\xa9\r\n');
   });
 
+  it('copies any range by words, and ignores the words of another buffer', () => {
+    const bytes = Buffer.from(Uint8Array.from({ length: 256 }, (_, at) => at).buffer);
+    const own = { bytes, words: new Int32Array(bytes.buffer) };
+    const other = { bytes: Buffer.alloc(256), words: new Int32Array(64) };
+    for (const memory of [own, other])
+      for (const start of [0, 3, 8]) {
+        const ends = [...bytes.keys()].slice(start);
+        const text = written((writer) => {
+          for (const end of ends) writer.bulk(bytes, start, end, memory);
+        });
+        expect(text).toBe(
+          ends.map((end) => `$${end - start}\r\n${bytes.toString('latin1', start, end)}\r\n`).join(''),
+        );
+      }
+  });
+
   it('writes integers that round-trip', () => {
     fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {

@@ -4,6 +4,7 @@
  * strings.
  */
 import assert from 'node:assert/strict';
+import type { WordMemory } from '../byte-range.js';
 
 const bytesInitial = 4 * 1024;
 /** A buffer that grew beyond this for one large reply is released afterwards. */
@@ -12,6 +13,8 @@ const bytesKept = 256 * 1024;
 const headerBytes = 20;
 /** Below this length, a loop over bytes is faster than `Buffer.copy`. */
 const loopBytesMax = 48;
+/** The same limit for a loop over words. */
+const wordLoopBytesMax = 192;
 
 const CR = 13;
 const LF = 10;
@@ -30,6 +33,7 @@ export class ReplyWriter {
   /** 2 or 3, as the client selects with HELLO. */
   protocol = 2;
   #buffer: Buffer = nothing;
+  #view: DataView = noView;
   #end = 0;
 
   /** The number of bytes written since the last release. */
@@ -45,7 +49,10 @@ export class ReplyWriter {
   /** Resets the writer after `take`, switching to a new buffer if the old one is still in use. */
   release(bufferIsFree: boolean): void {
     this.#end = 0;
-    if (!bufferIsFree || this.#buffer.length > bytesKept) this.#buffer = nothing;
+    if (!bufferIsFree || this.#buffer.length > bytesKept) {
+      this.#buffer = nothing;
+      this.#view = noView;
+    }
   }
 
   ok(): void {
@@ -88,12 +95,14 @@ export class ReplyWriter {
     for (let i = 0; i < length; i++) this.#buffer[this.#end++] = reply[i]!;
   }
 
-  /** Writes `source[start..end)` as a bulk string. */
-  bulk(source: Buffer, start: number, end: number): void {
+  /** Writes `source[start..end)` as a bulk string. `memory` is ignored unless it is that of `source`. */
+  bulk(source: Buffer, start: number, end: number, memory?: WordMemory): void {
     const count = end - start;
     this.#reserve(headerBytes + count + 2);
     this.#header(DOLLAR, count);
-    this.#copy(source, start, end);
+    const hasWords = memory?.bytes === source && (start & 3) === 0 && count < wordLoopBytesMax;
+    if (hasWords) this.#copyWords(memory.words, start >> 2, end >> 2);
+    this.#copy(source, hasWords ? end & ~3 : start, end);
     this.#buffer[this.#end++] = CR;
     this.#buffer[this.#end++] = LF;
   }
@@ -202,16 +211,25 @@ export class ReplyWriter {
     }
   }
 
+  #copyWords(words: Int32Array, start: number, end: number): void {
+    const view = this.#view;
+    let to = this.#end;
+    for (let from = start; from < end; from++, to += 4) view.setInt32(to, words[from]!, true);
+    this.#end = to;
+  }
+
   #reserve(bytes: number): void {
     const needed = this.#end + bytes;
     if (needed <= this.#buffer.length) return;
     const larger = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2, bytesInitial));
     this.#buffer.copy(larger, 0, 0, this.#end);
     this.#buffer = larger;
+    this.#view = new DataView(larger.buffer, larger.byteOffset, larger.length);
   }
 }
 
 const nothing = Buffer.alloc(0);
+const noView = new DataView(new ArrayBuffer(0));
 const okReply = Buffer.from('+OK\r\n');
 const null2Reply = Buffer.from('$-1\r\n');
 const null3Reply = Buffer.from('_\r\n');

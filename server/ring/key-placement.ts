@@ -53,7 +53,7 @@ export class KeyPlacement {
    */
   point(key: Buffer, start: number, end: number): number {
     if (end - start > blockKeyBytesMax) return Number.parseInt(longHash(key, start, end).slice(0, 13), 16);
-    const top = this.#shortTop(key, start, end);
+    const top = this.#shortTop(key, start, end) >>> 0;
     return top * pointsPerTop + (this.#block[15]! >>> 12);
   }
 
@@ -65,7 +65,7 @@ export class KeyPlacement {
     if (end - start <= blockKeyBytesMax) {
       const top = this.#shortTop(key, start, end);
       this.lowWord = this.#block[15]!;
-      return top;
+      return top >>> 0;
     }
     const digits = longHash(key, start, end);
     this.lowWord = Number.parseInt(digits.slice(8, 16), 16) | 0;
@@ -89,7 +89,7 @@ export class KeyPlacement {
   }
 
   /**
-   * Returns the first 32 bits of the hash for a key of up to 39 bytes, which fits into one SHA-1 block with
+   * Returns the first 32 bits of the hash, signed, for a key of up to 39 bytes, which fits into one SHA-1 block with
    * its prefix.
    */
   #shortTop(key: Buffer, start: number, end: number): number {

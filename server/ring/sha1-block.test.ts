@@ -9,14 +9,16 @@ describe('SHA-1 of one block', () => {
     const message = fc.uint8Array({ maxLength: sha1BlockMessageBytesMax });
     fc.assert(
       fc.property(message, (bytes) => {
-        expect(sha1BlockTop(padded(bytes))).toBe(Number.parseInt(hash('sha1', bytes, 'hex').slice(0, 8), 16));
+        expect(sha1BlockTop(padded(bytes)) >>> 0).toBe(
+          Number.parseInt(hash('sha1', bytes, 'hex').slice(0, 8), 16),
+        );
       }),
       { numRuns: propertyRuns(1000) },
     );
   });
 
   it("returns the standard's digest for abc", () => {
-    expect(sha1BlockTop(padded(Buffer.from('abc')))).toBe(0xa9993e36);
+    expect(sha1BlockTop(padded(Buffer.from('abc'))) >>> 0).toBe(0xa9993e36);
   });
 });
 

@@ -11,9 +11,9 @@
 export const sha1BlockMessageBytesMax = 55;
 
 /**
- * Returns the first 32 bits of the digest, unsigned. `words` is the padded block as 16 big-endian words: the
+ * Returns the first 32 bits of the digest, signed. `words` is the padded block as 16 big-endian words: the
  * message, a 1 bit, zeros, and the message length in bits. The next 32 bits of the digest are written to the
- * last word, signed.
+ * last word. V8 would allocate an unsigned result.
  */
 // biome-ignore lint/complexity/noExcessiveLinesPerFunction: the rounds are unrolled, since a loop takes twice as long.
 export function sha1BlockTop(words: Int32Array): number {
@@ -187,5 +187,5 @@ export function sha1BlockTop(words: Int32Array): number {
   w15 ^= w12 ^ w7 ^ w1; w15 = (w15 << 1) | (w15 >>> 31);
   a = ((((((((a + ((b << 5) | (b >>> 27))) | 0) + (c ^ d ^ e)) | 0) - 0x359d3e2a) | 0) + w15) | 0); c = (c << 30) | (c >>> 2);
   words[15] = b - 0x10325477;
-  return (a + 0x67452301) >>> 0;
+  return (a + 0x67452301) | 0;
 }

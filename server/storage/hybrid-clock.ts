@@ -81,7 +81,7 @@ export class HybridClock {
       this.#counter = 0;
     }
     writeWord(target, offset, Math.floor(this.#ms / 0x10000));
-    writeWord(target, offset + 4, (this.#ms % 0x10000) * 0x10000 + this.#counter);
+    writeWord(target, offset + 4, (this.#ms << 16) | this.#counter);
     writeWord(target, offset + 8, this.#nodeId);
     writeWord(target, offset + 12, this.#incarnation);
   }

@@ -8,6 +8,7 @@
  * value.
  */
 import assert from 'node:assert/strict';
+import type { WordMemory } from '../byte-range.js';
 import { type HashOrder, type HashSeed, hashKey, KeyTable, orderFirst, orderOf } from './key-table.js';
 import {
   blockBytes,
@@ -16,7 +17,6 @@ import {
   equalsWords,
   SlabHeap,
   slabOf,
-  type WordMemory,
   wordOf,
 } from './slab-heap.js';
 import { emptyRecordView, type RecordView, type Storage, StorageError } from './storage.js';
@@ -39,6 +39,10 @@ const keyWord = 7;
 const tombstoneFlag = 1;
 const expiresFlag = 2;
 const expiryWords = expiryBytes / 4;
+
+const cacheLineWords = 16;
+/** V8 would remove a read whose result is not stored. */
+const prefetched = new Int32Array(1);
 
 export class MemoryStorage implements Storage {
   readonly #seedLow: number;
@@ -232,6 +236,9 @@ export class MemoryStorage implements Storage {
   #hasKey(address: number, key: Buffer, start: number, end: number): boolean {
     const slab = this.#heap.slabs[slabOf(address)]!;
     const word = wordOf(address);
+    // Reading the record's next two cache lines now lets their misses overlap with that of the first.
+    if (word + 2 * cacheLineWords < slab.words.length)
+      prefetched[0] = slab.words[word + cacheLineWords]! ^ slab.words[word + 2 * cacheLineWords]!;
     return (
       slab.words[word + keyLengthWord] === end - start && equalsWords(slab, word + keyWord, key, start, end)
     );
@@ -250,7 +257,8 @@ export class MemoryStorage implements Storage {
   }
 
   #view(address: number, out: RecordView): void {
-    const { bytes, words } = this.#heap.slabs[slabOf(address)]!;
+    const slab = this.#heap.slabs[slabOf(address)]!;
+    const { bytes, words } = slab;
     const word = wordOf(address);
     const valueLength = words[word + valueLengthWord]!;
     let valueAt = valueWord(word, words[word + keyLengthWord]!);
@@ -264,6 +272,7 @@ export class MemoryStorage implements Storage {
     out.versionOffset = (word + versionWord) * 4;
     out.tombstone = (valueLength & tombstoneFlag) !== 0;
     out.value = bytes;
+    out.memory = slab;
     out.valueStart = valueAt * 4;
     out.valueEnd = out.valueStart + (valueLength >>> 2);
   }

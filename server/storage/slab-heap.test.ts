@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { propertyRuns } from '../../platform/testing/property-runs.js';
-import { blockBytesMax, SlabHeap, slabOf, wordOf } from './slab-heap.js';
+import { blockBytesMax, copyToWords, SlabHeap, slabOf, wordOf } from './slab-heap.js';
 import { StorageError } from './storage.js';
 
 describe('slab heap', () => {
@@ -73,3 +73,14 @@ function userWords(heap: SlabHeap, address: number): Int32Array {
   const word = wordOf(address);
   return heap.slabs[slabOf(address)]!.words.subarray(word + 1, word + heap.capacity(address) / 4);
 }
+
+it('copies any range of sources that come back', () => {
+  const all = Buffer.from(Array.from({ length: 512 }, (_, at) => at % 251));
+  const bytes = Buffer.alloc(256);
+  const memory = { bytes, words: new Int32Array(bytes.buffer) };
+  for (const source of [all.subarray(1, 250), all.subarray(259)])
+    for (let start = 0; start < source.length; start++) {
+      copyToWords(memory, 0, source, start, source.length);
+      expect(bytes.toString('hex', 0, source.length - start)).toBe(source.toString('hex', start));
+    }
+});

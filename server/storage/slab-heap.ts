@@ -16,6 +16,7 @@
  * ns per byte. Stored ranges are word-aligned and zero-padded.
  */
 import assert from 'node:assert/strict';
+import type { WordMemory } from '../byte-range.js';
 import { StorageError } from './storage.js';
 
 const offsetBits = 14;
@@ -264,12 +265,9 @@ function listOf(size: number): number {
   return 16 + (doubling - 4) * 8 + ((units >> (doubling - 3)) & 7);
 }
 
-/** Byte and word views of the same memory. */
-export interface WordMemory {
-  readonly bytes: Buffer;
-  readonly words: Int32Array;
-}
-
+/** Ranges between these lengths are read through a DataView. The shorter ones include versions, which have their own buffer. */
+const assembledMax = 16;
+const viewedMax = 192;
 const copiedByWordsMax = 80;
 const comparedByWordsMax = 128;
 
@@ -291,13 +289,29 @@ export function copyToWords(
   const words = memory.words;
   let from = start;
   let to = word;
-  if (end - start > copiedByWordsMax) {
+  const view = end - start > assembledMax && end - start <= viewedMax ? viewOfRepeated(source) : undefined;
+  if (view !== undefined) for (; from + 3 < end; from += 4) words[to++] = view.getInt32(from, true);
+  else if (end - start > copiedByWordsMax) {
     from = end - ((end - start) & 3);
     source.copy(memory.bytes, word * 4, start, from);
     to += (from - start) >> 2;
   }
   for (; from + 3 < end; from += 4) words[to++] = wordAt(source, from);
   if (from < end) words[to] = lastWord(source, from, end);
+}
+
+const latest = { source: noMemory.bytes, repeats: 0, view: undefined as DataView | undefined };
+const repeatsMin = 8;
+
+/** Most values come from the sockets' shared buffer. Creating a view pays only for a source that keeps coming back. */
+function viewOfRepeated(source: Buffer): DataView | undefined {
+  if (source !== latest.source) {
+    latest.source = source;
+    latest.repeats = 0;
+    latest.view = undefined;
+  } else if (latest.view === undefined && ++latest.repeats === repeatsMin)
+    latest.view = new DataView(source.buffer, source.byteOffset, source.length);
+  return latest.view;
 }
 
 /** Whether the bytes stored at `word` equal `source[start..end)`. Both must have the same length. */

@@ -15,6 +15,8 @@
  * are passed as ranges of larger buffers to avoid copies and allocations. An engine may only throw
  * `StorageError`.
  */
+
+import type { WordMemory } from '../byte-range.js';
 import { compareVersions, neverExpires, versionBytes } from './version.js';
 
 /**
@@ -33,6 +35,8 @@ export interface RecordView {
   valueEnd: number;
   /** When the value expires, as Unix time in milliseconds, or `neverExpires` (0). */
   expiresMs: number;
+  /** Allows a faster copy if `memory.bytes` is `value`. Otherwise it is left over from an earlier record. */
+  memory?: WordMemory | undefined;
 }
 
 /** The records of one partition. */
@@ -184,6 +188,7 @@ export function emptyRecordView(): RecordView {
     valueStart: 0,
     valueEnd: 0,
     expiresMs: neverExpires,
+    memory: undefined,
   };
 }
 
