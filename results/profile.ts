@@ -10,8 +10,13 @@ export const profileSchema = z.object({
   load: z.string().optional(),
   /** `driver` is the load threads, which include an in-process store. */
   subject: z.enum(['store', 'driver']),
-  /** One side, or the baseline and a candidate. Empty if nothing could be profiled, and `notes` then says why. */
-  sides: z.array(z.object({ label: z.string(), ns: z.number(), folded: fileName })),
+  /**
+   * One side, or the baseline and a candidate. Empty if nothing could be profiled, and `notes` then says why.
+   * `measured` describes the store and the load.
+   */
+  sides: z.array(
+    z.object({ label: z.string(), ns: z.number(), folded: fileName, measured: z.string().optional() }),
+  ),
   pairs: z.number().optional(),
   confidence: z.number().optional(),
   /** For one side, the costliest functions. For two, those that changed beyond the noise, largest increase first. */

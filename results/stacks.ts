@@ -5,6 +5,7 @@
 /** Maps the frames of a stack, outermost first and joined by semicolons, to nanoseconds. */
 export type Stacks = Map<string, number>;
 
+export const noSymbol = '(no symbol)';
 const nameLengthMax = 200;
 
 /** Symbol names are untrusted, and must not be able to end a frame or a line, or control a terminal. */
@@ -35,7 +36,7 @@ export function attribute(stack: string): { name: string; caller: string | undef
   const bare = library === undefined ? frame : frame.slice(0, -` [${library}]`.length);
   return {
     name: at === frames.length - 1 ? frame : `${bare} [kernel]`,
-    caller: library && frames.findLast((other) => libraryOf(other) === undefined),
+    caller: library && frames.findLast((other) => libraryOf(other) === undefined && other !== noSymbol),
   };
 }
 

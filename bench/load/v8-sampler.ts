@@ -1,5 +1,8 @@
 // Samples the current thread with V8's own profiler. This runs in load threads and in stores that use Node.js.
+
+import { readFileSync } from 'node:fs';
 import { type Profiler, Session } from 'node:inspector';
+import { SourceMap } from 'node:module';
 import { readKernelFile } from '../../platform/cpu-times.js';
 import { addTime, frameOf, type Stacks, sumOf, totalNs } from '../../results/stacks.js';
 import { awaitBaton } from './paired/baton.js';
@@ -102,13 +105,32 @@ function workingStacks(nodes: readonly Profiler.ProfileNode[]): Map<number, stri
   return stacks;
 }
 
-function v8Frame({ functionName, url }: Profiler.ProfileNode['callFrame']): string {
+type CallFrame = Profiler.ProfileNode['callFrame'];
+
+function v8Frame(frame: CallFrame): string {
+  const { functionName, url } = frame;
   const name = functionName || '(anonymous)';
-  if (url === '' && functionName.startsWith('(')) return frameOf(name);
+  if ((url === '' && functionName.startsWith('(')) || url.startsWith('data:')) return frameOf(name);
   if (url === '' || url.startsWith('node:')) return frameOf(name, { library: 'node' });
   const path = url.replace(/[?#].*/s, '').replaceAll('\\', '/');
   const library = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1];
   if (library !== undefined && library !== 'rkv') return frameOf(name, { library });
-  // The chunks of a bundle say nothing about where a function was written.
-  return frameOf(name, /\/dist\/bundle\/|^data:/.test(path) ? {} : { file: path.split('/').at(-1)! });
+  return frameOf(name, { file: sourceOf(path, frame).split('/').at(-1)! });
+}
+
+const sourceMaps = new Map<string, SourceMap | undefined>();
+
+/** Without its source map, all methods of a bundle that have the same name would be one function. */
+function sourceOf(url: string, { lineNumber, columnNumber }: CallFrame): string {
+  if (!sourceMaps.has(url)) sourceMaps.set(url, readSourceMap(url));
+  const entry = sourceMaps.get(url)?.findEntry(lineNumber, columnNumber);
+  return (entry && 'originalSource' in entry && entry.originalSource) || url;
+}
+
+function readSourceMap(url: string): SourceMap | undefined {
+  try {
+    return new SourceMap(JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')));
+  } catch {
+    return undefined;
+  }
 }

@@ -303,7 +303,7 @@ export class MeasuredRun {
     const results = withThresholds(found, plan.thresholds);
     const topicsLeft = await this.#removeTopics();
     if (topicsLeft.length > 0) results.topicsLeft = topicsLeft;
-    const profile = await this.#options.profiler?.save(files.folder, results.total.ok);
+    const profile = await this.#options.profiler?.save(files.folder, results);
     if (profile !== undefined) results.profile = profile;
     await sinks.end(results);
     if (!sinks.isEmpty) results.sinks = sinks.outcomes();

@@ -1,4 +1,5 @@
 import type { Profile } from '../../results/profile.js';
+import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { LoadHost } from '../load/load-threads.js';
 import type { StartedStore } from '../stores/started-store.js';
@@ -14,6 +15,6 @@ export interface RunProfiler {
   /** The store must still be running. */
   stop(): Promise<void>;
   /** Writes the folded stacks into the run's folder. */
-  save(folder: string, operations: number): Promise<Profile>;
+  save(folder: string, results: Results): Promise<Profile>;
   close(): Promise<void>;
 }

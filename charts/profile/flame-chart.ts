@@ -43,7 +43,8 @@ interface Call {
 export function flameChart(profile: Profile, stacks: readonly Stacks[]): TopLevelSpec {
   const isCompared = stacks.length > 1;
   const title = profileTitle(profile);
-  const head = header(title, { line: profileTotals(profile), warning: null }, size.widthPx);
+  const stores = [...new Set(profile.sides.flatMap(({ measured }) => measured ?? []))];
+  const head = header(title, { stores, line: profileTotals(profile), warning: null }, size.widthPx);
   const { boxes, texts } = legend(isCompared ? changeColors : kindColors, head.heightPx + 10);
   const pxPerNs = graphPx / Math.max(...stacks.map(totalNs));
   let bottomPx = head.heightPx + 18;

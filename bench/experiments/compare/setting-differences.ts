@@ -21,6 +21,7 @@ const hash: Setting = {
 const runSettings: readonly Setting[] = [
   { name: 'duration', value: ({ run }) => withUnit(run.plannedSeconds, 's') },
   { name: 'agents', value: ({ generator }) => generator.agents?.length ?? 0 },
+  { name: 'profiler', value: ({ profile }) => (profile?.sides.length ? profile.subject : 'off') },
   { name: 'CPU pinning', value: ({ store }) => store && (store.pinning === null ? 'off' : 'on') },
 ];
 const storeArguments: Setting = {

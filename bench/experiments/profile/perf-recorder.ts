@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { RkvError } from '../../../platform/rkv-error.js';
 import { oneLine, percent } from '../../../results/format.js';
-import { type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
+import { noSymbol, type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
 import { monotonicUs } from '../../load/load-loop.js';
 import type { Edge } from '../../load/v8-sampler.js';
 import { ServerUsage } from '../../stores/probes/process-usage.js';
 import { processTree } from '../../stores/process-tree.js';
-import { noSymbol, PerfScript } from './perf-script.js';
+import { PerfScript } from './perf-script.js';
 import type { Recorder, Recording } from './recorder.js';
 
 const recordFlags = [

@@ -1,7 +1,5 @@
 // Parses the output of `perf script -F time,event,ip,sym,dso`, with or without call stacks.
-import { addTime, frameOf, type Stacks } from '../../../results/stacks.js';
-
-export const noSymbol = '(no symbol)';
+import { addTime, frameOf, noSymbol, type Stacks } from '../../../results/stacks.js';
 
 /** Compilers add these to the copies and parts of a function, and linkers add versions. */
 const suffixes =

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Profile } from '../../../results/profile.js';
 import { callRkv } from '../../testing/call-rkv.js';
 import { startRkv, until } from '../../testing/run-rkv.js';
-import { missingProgram } from '../../testing/stores.js';
+import { missingProgram, missingUnless } from '../../testing/stores.js';
 
 /** The server spends its second argument in `planted` for each request, by its own CPU clock. It forks for each client. */
 const nativeServer = `
@@ -66,23 +66,18 @@ afterAll(() => {
 });
 
 async function profileOf(...flags: string[]): Promise<Profile> {
-  const run = [
-    'bench',
-    'run',
-    '--workers',
-    '1',
-    '--duration',
-    '1s',
-    '--no-busy-poll',
-    '--json',
-    '--no-charts',
-  ];
+  const run = ['bench', 'run', '--duration', '1s', '--no-busy-poll', '--json', '--no-charts'];
   const { code, stdout, stderr } = await callRkv([...run, ...flags], folder);
   expect(code, stderr).toBe(0);
   return JSON.parse(stdout).profile;
 }
 
-describe.skipIf(missingProgram('perf', '--version') ?? missingProgram('cc', '--version'))('perf', () => {
+/** Ubuntu and most containers have settings that forbid sampling. */
+const maySample = spawnSync('perf', ['stat', '--event=cpu-clock', 'true']).status === 0;
+
+describe.skipIf(
+  missingUnless(maySample, 'a perf with permission to sample') ?? missingProgram('cc', '--version'),
+)('perf', () => {
   const sides = ['--store', 'old=./server {port} 0', '--store', `new=./server {port} ${plantedNs}`];
   // Two whole pairs are the quickest comparison. The profile still uses slices.
   const compare = ['bench', 'compare', ...sides, ...echo, ...load, '--pairs', '2', '--profile'];
@@ -106,6 +101,7 @@ describe.skipIf(missingProgram('perf', '--version') ?? missingProgram('cc', '--v
       'profile.candidate.folded',
       'profile.png',
     ]);
+    expect(readFileSync(join(saved, 'report.html'), 'utf8')).toContain('>planted · ');
     expect(readFileSync(join(saved, 'profile.candidate.folded'), 'utf8')).toMatch(/;main;planted \d+$/m);
   });
 
@@ -165,11 +161,13 @@ describe("V8's profiler", () => {
   });
 
   test('sees only the bundled server, or only its driver', async () => {
-    const cluster = ['--nodes', '1', '--warm-up', '0s'];
+    const cluster = ['--workers', '64', '--nodes', '1', '--warm-up', '0s'];
     const folded = (): string => readFileSync(join(folder, 'results', 'current', 'profile.folded'), 'utf8');
     expect(await profileOf(...cluster, '--profile')).toMatchObject({ subject: 'store', notes: [] });
-    expect(folded()).toContain('[node]');
+    expect(folded()).toContain('(client-connections.');
+    expect(folded()).not.toContain('(ticketed-loop.');
     expect(await profileOf(...cluster, '--profile-driver')).toMatchObject({ subject: 'driver', notes: [] });
-    expect(folded()).not.toContain('(other threads)');
+    expect(folded()).toContain('(ticketed-loop.');
+    expect(folded()).not.toContain('(client-connections.');
   });
 });

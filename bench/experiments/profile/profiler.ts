@@ -1,7 +1,9 @@
 // Chooses what to profile in one run, and with which profiler.
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import type { Profile } from '../../../results/profile.js';
+import type { Results } from '../../../results/schema.js';
 import { type Stacks, sumOf } from '../../../results/stacks.js';
+import { loadText, storeText } from '../../../results/text/run-subject.js';
 import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
 import type { ProfileWish } from '../../config/profile-flags.js';
 import { mayBeInProcess } from '../../load/in-process.js';
@@ -113,13 +115,15 @@ export class Profiler implements RunProfiler {
     });
   }
 
-  async save(folder: string, operations: number): Promise<Profile> {
+  async save(folder: string, results: Results): Promise<Profile> {
     const about = { name: 'profile', subject: this.subject };
     const profile = await this.#attempt(() => {
       const { stacks, notes } = this.recording;
+      const operations = results.total.ok;
       if (operations === 0) throw new RkvError('no measured operation succeeded');
       if (stacks.size === 0) throw new RkvError('the profiler took no samples. Use a longer or heavier load');
-      this.recording = { stacks: sumOf([stacks], 1 / operations), notes };
+      const measured = `${storeText(results)}: ${loadText(results)}`;
+      this.recording = { stacks: sumOf([stacks], 1 / operations), notes, measured };
       return saveProfile(folder, about, [{ label: this.subject, recordings: [this.recording] }]);
     });
     return profile ?? noProfile(about, this.failure!);

@@ -12,6 +12,8 @@ export interface Recorder {
 
 export interface Recording {
   readonly stacks: Stacks;
+  /** Describes the store and the load, once the run has ended. */
+  readonly measured?: string;
   /** What the stacks lack, and what to do about it. */
   readonly notes: readonly string[];
 }

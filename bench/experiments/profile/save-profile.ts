@@ -28,8 +28,9 @@ export async function saveProfile(
   const means = stacks.map((pairs) => sumOf(pairs, 1 / pairs.length));
   const [baseline, candidate] = stacks as [Stacks[], Stacks[]?];
   const roles = candidate === undefined ? [''] : ['.baseline', '.candidate'];
-  const sides = recorded.map(({ label }, at) => ({
+  const sides = recorded.map(({ label, recordings }, at) => ({
     label,
+    measured: recordings[0]!.measured,
     ns: totalNs(means[at]!),
     folded: `${about.name}${roles[at]}.folded`,
   }));
