@@ -29,7 +29,7 @@ import { nodeNetworkMissing } from '../stores/node-network.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
 import { isolationNotes } from '../stores/own-network-problems.js';
 import { proxyProblems } from '../stores/proxy/proxy-problems.js';
-import { selectStore } from '../stores/select-store.js';
+import { allowsPinning, selectStore } from '../stores/select-store.js';
 import { headerBytes } from '../verify/index.js';
 import { exhausted, GeneratorError } from '../workload/generators/index.js';
 import { instanceNotes } from './one-instance.js';
@@ -42,6 +42,8 @@ export interface PreparedRun {
   /** The settings of the file, the flags and `above`, and those of them that every client group overrides. */
   given: ReadonlySet<Setting>;
   overridden: ReadonlySet<Setting>;
+  /** False with `--no-pin`. The plan has this only for a store that rkv starts. */
+  mayPin?: boolean;
 }
 
 /** Stands in for a driver that was not found, so that the rest of the configuration can still be checked. */
@@ -104,7 +106,14 @@ export async function prepareRun(
       )
     ).flat(),
   ];
-  return { found, plan, notes: [...new Set(notes)], given: settingsIn(ofUser), overridden };
+  return {
+    found,
+    plan,
+    notes: [...new Set(notes)],
+    given: settingsIn(ofUser),
+    overridden,
+    mayPin: allowsPinning(given),
+  };
 }
 
 /** Built-in drivers need an endpoint, but a custom driver may accept an empty list. */

@@ -26,8 +26,10 @@ export async function selectStore(given: readonly Layer[], hasDriver = false): P
       `names ${others.length + 1} stores, but this command takes one; compare them with rkv bench sweep`,
     );
   if (hasEndpoint(given[at])) throw refuse('cannot be combined with an endpoint; use only one of them');
-  const pin = given.findLast((layer) => layer?.pin !== undefined)?.pin !== false;
-  const { store, layer, driverOptions, needsDriver, likelyDriver } = await findStore(spec, pin);
+  const { store, layer, driverOptions, needsDriver, likelyDriver } = await findStore(
+    spec,
+    allowsPinning(given),
+  );
   if (needsDriver === true && !hasDriver && given.every((one) => one?.driver === undefined))
     throw refuse(
       `rkv cannot tell which protocol ${store.label} speaks; add --driver with a built-in driver, such as redis, or the path of your own`,
@@ -77,4 +79,8 @@ function hasEndpoint(layer: Layer): boolean {
 
 function without(layer: Layer, keys: readonly string[]): Layer {
   return layer && Object.fromEntries(Object.entries(layer).filter(([key]) => !keys.includes(key)));
+}
+
+export function allowsPinning(layers: readonly Layer[]): boolean {
+  return layers.findLast((layer) => layer?.pin !== undefined)?.pin !== false;
 }

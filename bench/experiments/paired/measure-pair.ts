@@ -11,7 +11,7 @@ import { formatMetric } from '../../statistics/index.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
 import type { Pinning } from '../../stores/pin-cores.js';
 import type { Series, SeriesRun } from '../series/series.js';
-import { allCpus, pinStores } from './pin-pair.js';
+import { allCpus, inProcessPinning, pinStores } from './pin-pair.js';
 import { needsOwnThreads, sameServerReason } from './slice-obstacle.js';
 import { type SlicedRun, SlicedSide } from './sliced-side.js';
 import {
@@ -240,7 +240,7 @@ class RunningPair {
 
   #pin(): void {
     const stores = this.#sides.map((side) => side.warmStore);
-    this.#pinning = pinStores(stores, threadsOf(this.#planned[0]!.plan));
+    this.#pinning = inProcessPinning(this.#planned) ?? pinStores(stores, threadsOf(this.#planned[0]!.plan));
     if (this.#pinning === undefined) return;
     for (const threads of [this.#options.shared, ...this.#ownThreads]) threads.pin(this.#pinning.generator);
   }

@@ -1,9 +1,10 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
+import { prepareRun } from '../../run/prepare-run.js';
 import { tightPinning } from '../../stores/pin-cores.js';
 import type { StartedStore } from '../../stores/started-store.js';
-import { pinStores } from './pin-pair.js';
+import { inProcessPinning, pinStores } from './pin-pair.js';
 
 const canPin = tightPinning(1) !== undefined && spawnSync('taskset', ['-V']).status === 0;
 
@@ -37,4 +38,11 @@ test.runIf(canPin)('the stores of a pair are pinned together or not at all', () 
   expect(beside(other)).toEqual(tightPinning(1));
   expect(allowed(store)).not.toBe(before);
   expect([allowed(other), other.pinning]).toEqual([allowed(store), tightPinning(1)]);
+});
+
+test.runIf(canPin)('in-process stores share their cores, unless pinning is off', async () => {
+  const pinningOf = async (flags: object) => inProcessPinning([await prepareRun(undefined, flags)]);
+  expect(await pinningOf({ driver: 'memory' })).toEqual(tightPinning(1));
+  expect(await pinningOf({ driver: 'memory', pin: false })).toBeUndefined();
+  expect(await pinningOf({ driver: 'redis' })).toBeUndefined();
 });

@@ -1,9 +1,12 @@
 // Separates the stores of a pair from the load threads on a machine with too few cores for ordinary pinning. Left to
 // itself, the scheduler often treats one of two equal processes worse, which doubles the spread between pairs.
 import { pinProcess } from '../../../platform/affinity.js';
+import { threadsOf } from '../../config/client-groups.js';
+import { mayBeInProcess } from '../../load/in-process.js';
 import { type Pinning, tightPinning } from '../../stores/pin-cores.js';
 import { processTree } from '../../stores/process-tree.js';
 import type { StartedStore } from '../../stores/started-store.js';
+import type { SeriesRun } from '../series/series.js';
 
 export interface WarmStore {
   /** Undefined unless rkv started the store. */
@@ -35,6 +38,13 @@ export function pinStores(sides: readonly WarmStore[], loadThreads: number): Pin
   }
   for (const { store } of fitting) store.pinning = pinning;
   return pinning;
+}
+
+/** In-process stores share the machine's noise only if their threads take turns on the same cores. */
+export function inProcessPinning(sides: readonly SeriesRun[]): Pinning | undefined {
+  const fits = ({ plan, found, mayPin }: SeriesRun): boolean =>
+    mayPin === true && mayBeInProcess(plan, found.driver) && threadsOf(plan) === 1;
+  return sides.every(fits) ? tightPinning(1) : undefined;
 }
 
 export function allCpus({ generator, store }: Pinning): string {

@@ -15,7 +15,7 @@ import { withoutBusyFlaw } from './busy-client.js';
 import { measuredFiles } from './measured-files.js';
 import { type SubjectRecord, subjectFileName } from './subject-record.js';
 
-export interface SeriesRun extends Pick<PreparedRun, 'plan' | 'found'> {
+export interface SeriesRun extends Pick<PreparedRun, 'plan' | 'found' | 'mayPin'> {
   /** Names the store or side in messages. */
   readonly label?: string;
   /** Set if the sides differ only in their drivers. */
