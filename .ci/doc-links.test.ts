@@ -36,9 +36,9 @@ test('relative links lead to existing files and headings', () => {
   expect(broken).toEqual([]);
 });
 
-test('the README links to every guide', () => {
-  const readme = proseOf('README.md');
-  expect(pages.filter((page) => page.startsWith('docs/guides/') && !readme.includes(`(${page})`))).toEqual(
+test('the index of the manual links to every guide and reference page', () => {
+  const index = proseOf('docs/README.md');
+  expect(pages.filter((page) => /^docs\/(guides|reference)\/[^/]+$/.test(page) && !index.includes(`(${page.slice('docs/'.length)})`))).toEqual(
     [],
   );
 });
