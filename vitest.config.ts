@@ -29,9 +29,9 @@ export default defineConfig({
   test: {
     reporters: ['default', './.ci/closing-line.ts'],
     sequence: { sequencer: LongestFirst },
-    // Three workers suit two cores, because most end-to-end tests spend half of their time waiting. The
+    // Four workers suit two cores, because most end-to-end tests spend half of their time waiting. The
     // projects do not inherit this setting, because --maxWorkers could then not override it.
-    maxWorkers: 3,
+    maxWorkers: 4,
     projects: [
       {
         test: {

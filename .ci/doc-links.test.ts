@@ -38,7 +38,10 @@ test('relative links lead to existing files and headings', () => {
 
 test('the index of the manual links to every guide and reference page', () => {
   const index = proseOf('docs/README.md');
-  expect(pages.filter((page) => /^docs\/(guides|reference)\/[^/]+$/.test(page) && !index.includes(`(${page.slice('docs/'.length)})`))).toEqual(
-    [],
-  );
+  expect(
+    pages.filter(
+      (page) =>
+        /^docs\/(guides|reference)\/[^/]+$/.test(page) && !index.includes(`(${page.slice('docs/'.length)})`),
+    ),
+  ).toEqual([]);
 });

@@ -14,6 +14,7 @@ const longest = [
   'server/testing/simulation/mutations/mutations',
   'server/e2e/redis-suite.e2e',
   'bench/run/bench.e2e',
+  'bench/testing/defects/defects.e2e',
   'server/e2e/restarts-page.e2e',
   'bench/run/verify.e2e',
   'drivers/write-a-driver.e2e',
@@ -22,8 +23,7 @@ const longest = [
   'server/e2e/tutorial.e2e',
   'bin/smoke',
   'server/storage/lmdb/bad-disk',
-  'bench/experiments/search/search',
-  'charts/report/report',
+  'bench/load/loop-contract',
 ];
 
 export class LongestFirst extends BaseSequencer {

@@ -1,23 +1,24 @@
 // Tests `rkv bench runs`, `show` and `history` on real runs.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { callRkv } from '../testing/call-rkv.js';
+import { withFolder } from '../testing/run-rkv.js';
 
 test('a named run is listed, shown as Markdown, and starts a history', async () => {
   await withFolder(async (folder) => {
     const load = ['--driver', 'null', '--duration', '100ms', '--no-charts', '--quiet'];
-    await runRkv(['bench', 'run', ...load, '--name', 'nightly', '--tag', 'ci'], folder);
-    await runRkv(['bench', 'run', ...load], folder);
-    const list = await runRkv(['bench', 'runs', '--tag', 'ci'], folder);
+    await callRkv(['bench', 'run', ...load, '--name', 'nightly', '--tag', 'ci'], folder);
+    await callRkv(['bench', 'run', ...load], folder);
+    const list = await callRkv(['bench', 'runs', '--tag', 'ci'], folder);
     expect(list.stdout.trimEnd().split('\n')).toHaveLength(2);
     expect(list.stdout).toMatch(/nightly +null +2 .* ci +results\//);
-    const json = JSON.parse((await runRkv(['bench', 'runs', '--json'], folder)).stdout) as unknown[];
+    const json = JSON.parse((await callRkv(['bench', 'runs', '--json'], folder)).stdout) as unknown[];
     expect(json).toHaveLength(2);
-    const markdown = await runRkv(['bench', 'show', 'nightly', '--markdown'], folder);
+    const markdown = await callRkv(['bench', 'show', 'nightly', '--markdown'], folder);
     expect(markdown.stdout).toMatch(/^### `nightly`: [\d,]+ ops\/s, p99 /);
-    const history = await runRkv(['bench', 'history', '--metric', 'rate', '--chart', 'h.png'], folder);
+    const history = await callRkv(['bench', 'history', '--metric', 'rate', '--chart', 'h.png'], folder);
     expect(history.stdout).toMatch(/^rate of nightly, 1 run\n/);
-    const missing = await runRkv(['bench', 'runs', '--results', join(folder, 'none'), '--metric', 'q98']);
+    const missing = await callRkv(['bench', 'runs', '--results', join(folder, 'none'), '--metric', 'q98']);
     expect([missing.code, missing.stderr]).toEqual([3, expect.stringContaining('unknown metric "q98"')]);
   });
 });

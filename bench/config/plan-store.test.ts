@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConfigurationError } from '../../platform/configuration-error.js';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { parseStoreSpec } from './plan-store.js';
 
-const runs = { seed: 38, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) };
+const runs = { numRuns: propertyRuns(1000) };
 
 test.each<[string, object]>([
   ['redis', { type: 'kind', kind: 'redis', label: 'redis', args: [] }],

@@ -360,7 +360,7 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode, polls
   test.each([
     ['before', { beforeMs: 450, afterMs: 0 }],
     ['after', { beforeMs: 0, afterMs: 600 }],
-  ])('counts a pause in full if the store stalls %s it', async (_, stall) => {
+  ])('counts a pause in full if the store stalls %s it', { tags: 'slow' }, async (_, stall) => {
     const counts = await runPaused(stall);
     expect(counts).toMatchObject({ ok: 12, isExcluded: [false] });
     expect(counts.slowestMs).toBeGreaterThan(599_000);

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { addSuccesses, FineCounts, FineSeries } from './fine-series.js';
 
 test('samples hold the operations of their period, however long the run is and wherever windows end', () => {
@@ -40,6 +41,6 @@ test('samples hold the operations of their period, however long the run is and w
           expect(Math.abs((sample.medianMs()! * 1000) / own[0]!.us - 1)).toBeLessThan(0.02);
       });
     }),
-    { numRuns: 30 },
+    { numRuns: propertyRuns(30) },
   );
 });

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { RkvError } from '../../platform/rkv-error.js';
+import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { isolateEtcd } from '../etcd/store/isolate-etcd.js';
 import { isolateMemcached } from '../memcached/store/isolate-memcached.js';
 import { isolateRedis } from '../redis/store/isolate-redis.js';
@@ -117,7 +118,7 @@ describe.each(Object.keys(isolators) as Kind[])('%s', (kind) => {
         }
         expect(isolators[kind](first, {}).args).toEqual(first);
       }),
-      { numRuns: Number(process.env.FUZZ_RUNS ?? 300) },
+      { numRuns: propertyRuns(300) },
     );
   });
 });

@@ -153,6 +153,8 @@ test('the drivers that rkv generates and prints pass the check', async () => {
   const page = await readFile('docs/guides/use-as-a-library.md', 'utf8');
   const [, printed] = /driver: (\{.*?\n {4}\}),/s.exec(page)!;
   expect(await unmetBy(new Function('store', `return ${printed}`)(new Map()))).toEqual([]);
+  const [, inReadme] = /```js\n(.*?)```/s.exec(await readFile('README.md', 'utf8'))!;
+  expect(await unmetBy(new Function(inReadme!.replace('export default', 'return'))())).toEqual([]);
   const tutorial = [
     '--driver',
     join(process.cwd(), 'docs/examples/tutorial-driver.mjs'),

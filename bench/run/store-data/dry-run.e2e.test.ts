@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { groupPlans } from '../../config/client-groups.js';
-import { rkv, runRkv, until, withFolder } from '../../testing/run-rkv.js';
+import { callRkv } from '../../testing/call-rkv.js';
+import { rkv, until, withFolder } from '../../testing/run-rkv.js';
 import {
   freePort,
   missingProgram,
@@ -39,7 +40,7 @@ describe.skipIf(redisMissing)('on a Redis that holds data', () => {
   test('--dry-run says what would be written, and creates no key and no file', () =>
     withFolder(async (folder) => {
       const files = ['--junit', 'ci/junit.xml', '--history', 'saved/history.jsonl'];
-      const run = await runRkv(
+      const run = await callRkv(
         ['bench', 'run', '--dry-run', '--endpoint', endpoint, ...destructive, ...files],
         folder,
       );
@@ -67,7 +68,7 @@ describe.skipIf(redisMissing)('on a Redis that holds data', () => {
         '20',
       ];
       const flags = ['--endpoint', endpoint, '--key-prefix', 'p:', '--preload', '--no-charts', '--json'];
-      const { stdout } = await runRkv(['bench', 'run', ...load, ...flags], folder);
+      const { stdout } = await callRkv(['bench', 'run', ...load, ...flags], folder);
       expect(JSON.parse(stdout).total).toMatchObject({ ok: 20, missing: 0 });
       expect(cli('KEYS', '*').split('\n').sort()).toEqual(['1', 'b:1', 'p:s:1', 'p:s:2', 'p:s:3']);
     }));

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { type DeliveryPromises, deliveryChecks } from '../../../results/delivery.js';
 import { countDeliveries, DeliveryTracker } from './delivery-tracker.js';
 import { addNumber, type Ranges } from './ranges.js';
@@ -61,7 +62,7 @@ test('the counts equal those of plain lists, for any messages', () => {
       outOfOrder: sum(got, (list) => list.filter(isLate).length),
     });
   });
-  fc.assert(property, { seed: 47, numRuns: Number(process.env.FUZZ_RUNS ?? 500) });
+  fc.assert(property, { numRuns: propertyRuns(500) });
 });
 
 test.each([

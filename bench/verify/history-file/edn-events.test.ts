@@ -1,11 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RkvError } from '../../../platform/rkv-error.js';
+import { propertyRuns } from '../../../platform/testing/property-runs.js';
 import { eventLengthMax } from './history-events.js';
 import { HistoryParser, type ParsedHistory } from './history-parser.js';
 import { judgeHistory } from './judge-history.js';
 
-const seeded = { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 300) };
+const seeded = { numRuns: propertyRuns(300) };
 
 function parse(text: string, pieceLength = 1000): ParsedHistory {
   const parser = new HistoryParser('h.edn');
