@@ -75,3 +75,11 @@ export function compileLate(): () => void {
 export function limitInlining(): void {
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=300');
 }
+
+/**
+ * Turns inlining off or on for code that is compiled from now on. V8's profiler can charge an inlined function to its
+ * caller, so a user's driver would appear as rkv's load loop.
+ */
+export function allowInlining(isAllowed: boolean): void {
+  setFlagsFromString(isAllowed ? '--turbo-inlining' : '--no-turbo-inlining');
+}

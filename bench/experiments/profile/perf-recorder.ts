@@ -125,7 +125,7 @@ function perfAdvice(errors: string): string {
   if (/spawn perf ENOENT|perf(?:_\S+)?:? not found/.test(errors))
     return 'perf is not installed. Install linux-perf on Debian, linux-tools-$(uname -r) on Ubuntu, or perf on Fedora';
   if (/perf_event_paranoid|No permission|not permitted/i.test(errors))
-    return "perf is not allowed to sample the store. Run rkv as the store's user, with the sysctl kernel.perf_event_paranoid at 2 or lower; a container needs --cap-add PERFMON";
+    return "perf is not allowed to sample the store. Run rkv as root, or as the store's user with the sysctl kernel.perf_event_paranoid at 2 or lower; a container needs --cap-add PERFMON";
   return `perf failed (${oneLine(errors) || 'no message'}). Check that perf is version 5.5 or newer, and that TMPDIR has room`;
 }
 

@@ -50,7 +50,7 @@ const files = {
       const socket = connect(port, host);
       return { async run() { socket.write('x'); await once(socket, 'data'); return { kind: 'ok' }; }, close() { socket.destroy(); } };
     } };`,
-  'slow.mjs': inProcess(1e6),
+  'slow.mjs': inProcess(2000),
 };
 
 const folder = mkdtempSync(join(tmpdir(), 'rkv-test-'));
@@ -156,8 +156,10 @@ describe("V8's profiler", () => {
     expect(namesOf(await profileOf(...server, '--profile'))[0]).toBe('planted (server.cjs)');
   });
 
-  test('finds it in an in-process store', async () => {
-    expect(namesOf(await profileOf('--driver', './slow.mjs', '--profile'))[0]).toBe('planted (slow.mjs)');
+  test('finds it in an in-process store, where V8 would inline it', async () => {
+    expect(namesOf(await profileOf('--driver', './slow.mjs', '--warm-up', '500ms', '--profile'))[0]).toBe(
+      'planted (slow.mjs)',
+    );
   });
 
   test('sees only the bundled server, or only its driver', async () => {

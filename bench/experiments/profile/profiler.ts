@@ -1,5 +1,6 @@
 // Chooses what to profile in one run, and with which profiler.
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
+import { allowInlining } from '../../../platform/v8-flags.js';
 import type { Profile } from '../../../results/profile.js';
 import type { Results } from '../../../results/schema.js';
 import { type Stacks, sumOf } from '../../../results/stacks.js';
@@ -53,7 +54,7 @@ export class Profiler implements RunProfiler {
   open(plan: BenchPlan): Promise<string | undefined> {
     return this.#attempt(async () => {
       if (plan.agents !== undefined) throw new RkvError('agents generate the load. Profile without them');
-      if (this.subject === 'driver') return undefined;
+      if (this.subject === 'driver') return void allowInlining(false);
       this.#folder = new GuardedFolder();
       return startsStore(plan) ? this.#node.listen(this.#folder.path) : undefined;
     });
@@ -130,6 +131,7 @@ export class Profiler implements RunProfiler {
   }
 
   async close(): Promise<void> {
+    if (this.subject === 'driver') allowInlining(true);
     await Promise.allSettled([this.#recorder?.close(), this.#node.close()]);
     await this.#folder?.remove().catch(() => {});
   }
