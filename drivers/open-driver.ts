@@ -13,7 +13,7 @@ import {
 } from '../bench/config/driver.js';
 
 /** Runs the read of a `cas`, then `meanwhile`, and then the conditional write, whose outcome it returns. */
-export type Cas = (
+type Cas = (
   key: number | Buffer,
   value: Buffer,
   meanwhile?: () => Promise<unknown>,

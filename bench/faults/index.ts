@@ -10,4 +10,4 @@ export {
   randomKinds,
 } from './planned-fault.js';
 
-export { SampleCounts, SampleTimeline } from './sample-timeline.js';
+export { SampleCounts } from './sample-timeline.js';

@@ -85,7 +85,7 @@ export function formatNs(ns: number): string {
   return `${digits(ns)} ns`;
 }
 
-export function signedNs(ns: number): string {
+function signedNs(ns: number): string {
   return `${signed(ns)} ns`;
 }
 

@@ -74,7 +74,7 @@ const ownFlags = {
   },
   ...profileFlags,
   markdown: { type: 'boolean', default: false, describe: 'Print Markdown for a pull request' },
-  chart: { ...text, describe: 'Draw the comparison into this PNG file' },
+  chart: { ...text, describe: 'Draw the comparison into this PNG or SVG file' },
 } as const;
 
 function options(yargs: Argv): Argv {
@@ -90,7 +90,7 @@ function options(yargs: Argv): Argv {
       config: 'Configuration file with the load for all sides of --store',
       duration: `How long each side is measured in each pair (default ${slicedDurationsMs.seen / 1000}s in slices, or ${slicedDurationsMs.unseen / 1000}s for remote stores; files keep their own)`,
       results: 'Results folder; each comparison gets a subfolder (default results)',
-      charts: 'Draw comparison.png next to the runs (--no-charts turns it off)',
+      charts: 'Write comparison.png and report.html next to the runs (--no-charts turns it off)',
       json: 'Print the comparison as JSON',
       strict: 'Exit with 5 if the comparison is inconclusive',
     },

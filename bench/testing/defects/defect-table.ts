@@ -34,7 +34,7 @@ export type Cell =
   /** As `quiet`, because the command has no evidence. */
   | { readonly unseen: string };
 
-export type Cells = Readonly<Record<Command, Cell>>;
+type Cells = Readonly<Record<Command, Cell>>;
 
 interface Row {
   /** What the command has to say. A failure for any other cause does not meet the cell. */
