@@ -43,7 +43,7 @@ const rows = [1, 2, 3, 4, 5, 6].map((second) => latencyRow(second));
 const stalled = rows.map((row, i) => (i === 2 || i === 3 ? latencyRow(i + 1, { n: 0, errors: 9 }) : row));
 
 describe('latencyChart', () => {
-  it('draws one unbroken line per percentile', async () => {
+  it('draws one unbroken line per percentile', { tags: 'slow' }, async () => {
     const svg = await toSvg(latencyChart({ operation: 'get', rows, results: null }));
     const { median, p95, p99, p999, max } = latencySeries;
     for (const { color, name } of [median, p95, p99, p999, max]) {
@@ -54,7 +54,7 @@ describe('latencyChart', () => {
     }
   });
 
-  it('draws service times only when they are given', async () => {
+  it('draws service times only when they are given', { tags: 'slow' }, async () => {
     const service = rows.map((row) => ({ ...row, p99Us: 300 }));
     const beside = textsOf(await toSvg(latencyChart({ operation: 'get', rows, service, results: null })));
     expect(beside).toContain('service p99');
@@ -94,7 +94,7 @@ describe('latencyChart', () => {
     expect(texts).toContain('&lt; 1 µs');
   });
 
-  it('keeps the maximum latency of an hour-long run', async () => {
+  it('keeps the maximum latency of an hour-long run', { tags: 'slow' }, async () => {
     const hour = Array.from({ length: 3_600 }, (_, i) =>
       latencyRow(i + 1, i === 1_234 ? { maxUs: 9_000_000 } : {}),
     );
@@ -107,7 +107,7 @@ describe('latencyChart', () => {
     expect(Math.min(...ys)).toBeLessThan(20);
   });
 
-  it('preserves names that need escaping in XML and JSON', async () => {
+  it('preserves names that need escaping in XML and JSON', { tags: 'slow' }, async () => {
     for (const operation of [
       'a<b>&"c',
       "it's\\n",
@@ -182,7 +182,7 @@ describe('violations', () => {
   const results = { ...sampleResults(), verification };
   const marksIn = (svg: string) => countOf(svg, 'aria-roledescription="point"');
 
-  it('are marked on every time-series chart and are all counted', async () => {
+  it('are marked on every time-series chart and are all counted', { tags: 'slow' }, async () => {
     const twelve = operationTable('get', 1).rows;
     const subject = { operation: 'get', rows: twelve, results, violations: sampleViolations };
     const run = { ...sampleRun(), results, violations: [...sampleViolations] };
@@ -242,7 +242,7 @@ describe('the chart header', () => {
     expect(texts).toEqual(expect.arrayContaining(['rkv run 20240501-sample', 'VALID']));
   });
 
-  it('shows any verdict other than VALID, with its reason', async () => {
+  it('shows any verdict other than VALID, with its reason', { tags: 'slow' }, async () => {
     const results = sampleResults({
       verdict: { kind: 'GENERATOR-BOUND', reasons: ['the load thread was busy'] },
     });
@@ -260,7 +260,7 @@ describe('the chart header', () => {
 });
 
 describe('annotations', () => {
-  it('are shaded and labelled on every chart', async () => {
+  it('are shaded and labelled on every chart', { tags: 'slow' }, async () => {
     const results = sampleResults();
     for (const spec of [
       latencyChart({ operation: 'get', rows, results }),
@@ -299,7 +299,9 @@ describe('summaryChart', () => {
     expect(texts.filter((text) => text === 'get_own_puts')).toHaveLength(4);
   });
 
-  it('gives each operation its own axis if a slow one would flatten the others', async () => {
+  it('gives each operation its own axis if a slow one would flatten the others', {
+    tags: 'slow',
+  }, async () => {
     const own = 'each operation has its own axis';
     const alike = { ...sampleRun(), operations: [operationTable('get', 1), operationTable('put', 2)] };
     expect(textsOf(await toSvg(summaryChart(alike)))).not.toContain(own);

@@ -17,7 +17,7 @@ function chartOf(effects: readonly number[], high: number | null = null): Promis
   );
 }
 
-test('equal ratios are equally far apart', async () => {
+test('equal ratios are equally far apart', { tags: 'slow' }, async () => {
   const svg = await chartOf([-0.75, 0, 3]);
   const points = svg.matchAll(/mark-symbol[^>]*><path[^>]* transform="translate\(([\d.]+)/g);
   const [quarter = 0, same = 0, fourfold = 0] = [...points].map(([, x]) => Number(x));

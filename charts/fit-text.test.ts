@@ -5,7 +5,7 @@ import { fitText, printable, textWidth, wrapText } from './font.js';
 const style = { sizePx: 12 } as const;
 
 describe('fitText', () => {
-  it('never exceeds the available width', () => {
+  it('never exceeds the available width', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), fc.integer({ min: 20, max: 300 }), (text, widthPx) => {
         expect(textWidth(fitText(text, widthPx, style), 12)).toBeLessThanOrEqual(widthPx);

@@ -97,7 +97,12 @@ describe('the golden charts', () => {
       // One element per line keeps diffs readable.
       const svg = `${(await toSvg(spec)).replaceAll('><', '>\n<')}\n`;
       if (process.env.UPDATE === '1') await writeFile(path, svg);
-      expect(svg).toBe(await readFile(path, 'utf8'));
+      expect(rounded(svg)).toBe(rounded(await readFile(path, 'utf8')));
     });
   }
 });
+
+/** The last digit of a logarithm or a power depends on the version of Node.js. */
+function rounded(svg: string): string {
+  return svg.replace(/\d+\.\d{7,}/g, (number) => Number(number).toFixed(6));
+}

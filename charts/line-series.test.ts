@@ -28,7 +28,7 @@ it('leaves a gap where rows are missing', () => {
   ]);
 });
 
-it('marks one failed operation among a million', async () => {
+it('marks one failed operation among a million', { tags: 'slow' }, async () => {
   const rows = [1, 2, 3].map((end) => latencyRow(end, { n: 1_000_000, errors: end === 2 ? 1 : 0 }));
   const svg = await toSvg(throughputChart({ operation: 'get', rows, results: null }));
   const strokes = [...svg.matchAll(/<line[^>]*>/g)].filter(([line]) => line.includes(outcomeColors.error));

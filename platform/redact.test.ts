@@ -67,7 +67,7 @@ describe('a secret', () => {
     );
   });
 
-  test('is redacted from every word of a command', () => {
+  test('is redacted from every word of a command', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(secrets, fc.constantFrom(...commands), (secret, command) => {
         const kept = redactCommand(command.map((word) => word.replace(/S\b/, () => secret)));

@@ -36,6 +36,7 @@ test.skipIf(process.platform === 'win32')(
 
 test.each([100, 70_001, 9_000_000])(
   'keeps the order of writes of %i bytes to a slow reader',
+  { tags: 'slow' },
   async (size) => {
     const { near, far, writer } = await (await listening())();
     const sent: Buffer[] = [];

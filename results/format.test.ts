@@ -15,7 +15,7 @@ test.each([
   expect(formatRate(perSecond)).toBe(text);
 });
 
-test('keeps a string from a store on one line, whatever it contains', () => {
+test('keeps a string from a store on one line, whatever it contains', { tags: 'slow' }, () => {
   expect(oneLine('502 <html>\r\n<body>\n  No server\u001b[2J is left.\u2028</body>\n')).toBe(
     '502 <html> <body> No server [2J is left. </body>',
   );

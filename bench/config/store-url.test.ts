@@ -6,7 +6,7 @@ import { propertyRuns } from '../../platform/testing/property-runs.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
 
-test('never throws, and never shows a password', () => {
+test('never throws, and never shows a password', { tags: 'slow' }, () => {
   const part = fc.string({ maxLength: 6 });
   const scheme = fc.constantFrom(
     'redis',

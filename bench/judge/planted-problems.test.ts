@@ -39,7 +39,7 @@ describe.each([
   { loop: 'open', seconds: 5 },
   { loop: 'open', seconds: 10 },
 ] as const)('$loop loop of $seconds s', (shape) => {
-  test.each(Object.keys(problems))('%s is found in at least 95 of 100 runs', (name) => {
+  test.each(Object.keys(problems))('%s is found in at least 95 of 100 runs', { tags: 'slow' }, (name) => {
     const model = { ...shape, noise: 0.05, correlation: 0.5, speed: problems[name]![shape.loop] };
     expect(unstableShare(name, model)).toBeGreaterThanOrEqual(0.95);
   });

@@ -79,7 +79,7 @@ test('unanswered operations raise the rank of a percentile, and fast errors do n
   });
 });
 
-test('any percentile is the latency of its nearest rank', () => {
+test('any percentile is the latency of its nearest rank', { tags: 'slow' }, () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 999 }), fc.nat(1), fc.nat(50), (permille, hasTimeouts, errors) => {
       const timeouts = 200 * hasTimeouts;

@@ -53,7 +53,7 @@ test.each(['redis', 'memcached', 'http'])(
   },
 );
 
-test('a short closed loop is rehearsed too', async () => {
+test('a short closed loop is rehearsed too', { tags: 'slow' }, async () => {
   const { results, storeConnections } = await rehearsed('redis', { mode: basePlan.mode });
   expect([results.has(ticketOk), storeConnections]).toEqual([true, 0]);
 });

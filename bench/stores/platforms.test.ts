@@ -1,5 +1,5 @@
 // Starting a store on machines that differ from a clean Linux: macOS, Windows, a proxy and existing data.
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,15 +13,19 @@ import { logExcerpt } from './log-excerpt.js';
 import { processTree } from './process-tree.js';
 import { storeEnvironment } from './store-environment.js';
 
-test('descendants are found without /proc, and a system that cannot list them says so', async () => {
-  const shell = spawn('sh', ['-c', 'sleep 60 & echo $!; wait'], { detached: true });
-  onTestFinished(() => void process.kill(-shell.pid!, 'SIGKILL'));
-  const [child] = await once(shell.stdout, 'data');
-  expect(processTree(shell.pid!, false)).toEqual([shell.pid, Number(child)]);
-  vi.stubEnv('PATH', '/none');
-  onTestFinished(() => void vi.unstubAllEnvs());
-  expect(processTree(shell.pid!, false)).toBeUndefined();
-});
+// Slim container images have no ps.
+test.skipIf(spawnSync('ps').error)(
+  'descendants are found without /proc, and a system that cannot list them says so',
+  async () => {
+    const shell = spawn('sh', ['-c', 'sleep 60 & echo $!; wait'], { detached: true });
+    onTestFinished(() => void process.kill(-shell.pid!, 'SIGKILL'));
+    const [child] = await once(shell.stdout, 'data');
+    expect(processTree(shell.pid!, false)).toEqual([shell.pid, Number(child)]);
+    vi.stubEnv('PATH', '/none');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(processTree(shell.pid!, false)).toBeUndefined();
+  },
+);
 
 test("Homebrew's versioned formulas are searched from the newest", () =>
   withFolder(async (prefix) => {

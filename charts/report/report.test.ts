@@ -201,7 +201,7 @@ describe('report.html', () => {
     expect(classOf(met, { ...met, outcome: 'inconclusive', required: false })).toBe('qualified');
   });
 
-  it('escapes names, and loads no external resources', async () => {
+  it('escapes names, and loads no external resources', { tags: 'slow' }, async () => {
     const run = { ...sampleRun(), results: fullResults() };
     run.operations[0]!.name = nasty;
     const page = await pageOf(run);
@@ -210,7 +210,7 @@ describe('report.html', () => {
     expect(page.replaceAll(/ xmlns(:xlink)?="[^"]*"/g, '')).not.toMatch(/https?:\/\/|\bsrc=|@import/);
   });
 
-  it('has unique ids, so that charts do not clip each other', async () => {
+  it('has unique ids, so that charts do not clip each other', { tags: 'slow' }, async () => {
     const run = sampleRun();
     const page = await pageOf(run);
     const ids = [...page.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id!);
@@ -218,7 +218,7 @@ describe('report.html', () => {
     for (const [, id] of page.matchAll(/url\(#([^)]+)\)/g)) expect(ids).toContain(id);
   });
 
-  it('works for a basho_bench folder, which has no results.json', async () => {
+  it('works for a basho_bench folder, which has no results.json', { tags: 'slow' }, async () => {
     const run = { ...sampleRun(), results: null };
     const page = await pageOf(run);
     expect(page).toContain('results.json is missing');

@@ -26,24 +26,28 @@ test.each([
   ['HTTP/2, but only the gateway', fromProxy, '{"header":{}}', {}, 'gateway'],
   ['only the gateway, if the user chose gRPC,', fromProxy, '{"header":{}}', { transport: 'grpc' }, 'grpc'],
   ['neither', fromProxy, '<html>', {}, 'grpc'],
-])('a proxy that passes on %s gets the right transport', async (_, headers, body, settings, transport) => {
-  const http1 = await listen(createHttpServer((_, response) => response.end(body)));
-  const http2 = await listen(
-    createHttp2Server().on('stream', (stream) =>
-      stream.on('error', () => {}).respond(headers, { endStream: true }),
-    ),
-  );
-  const proxy = createServer((socket) =>
-    socket.once('data', (first) => {
-      const target = connect(String(first).startsWith('PRI') ? http2 : http1, '127.0.0.1');
-      target.write(first);
-      pipeline(socket, target, socket, () => {});
-    }),
-  );
-  const dead = createServer((socket) => socket.destroy());
-  const endpoints = [await listen(dead), await listen(proxy)].map((port) => ({ host: '127.0.0.1', port }));
-  expect(await etcdDriver.resolveSettings!(settings, endpoints)).toEqual({ transport });
-});
+])(
+  'a proxy that passes on %s gets the right transport',
+  { tags: 'slow' },
+  async (_, headers, body, settings, transport) => {
+    const http1 = await listen(createHttpServer((_, response) => response.end(body)));
+    const http2 = await listen(
+      createHttp2Server().on('stream', (stream) =>
+        stream.on('error', () => {}).respond(headers, { endStream: true }),
+      ),
+    );
+    const proxy = createServer((socket) =>
+      socket.once('data', (first) => {
+        const target = connect(String(first).startsWith('PRI') ? http2 : http1, '127.0.0.1');
+        target.write(first);
+        pipeline(socket, target, socket, () => {});
+      }),
+    );
+    const dead = createServer((socket) => socket.destroy());
+    const endpoints = [await listen(dead), await listen(proxy)].map((port) => ({ host: '127.0.0.1', port }));
+    expect(await etcdDriver.resolveSettings!(settings, endpoints)).toEqual({ transport });
+  },
+);
 
 test.each([
   ['http_500', 'context deadline exceeded', 'timeout', false, false],

@@ -225,7 +225,7 @@ describe('replica comparison', () => {
     }
   });
 
-  it('reports diverged and unresponsive partitions on request', () => {
+  it('reports diverged and unresponsive partitions on request', { tags: 'slow' }, () => {
     const { net } = cluster();
     put(net, 200);
     net.run(5000);

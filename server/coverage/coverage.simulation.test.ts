@@ -169,7 +169,7 @@ describe('all keys of a cluster', () => {
     expect(sorted(ask(cluster, client, 'KEYS', '*'))).toEqual([...names].sort());
   });
 
-  it('are permanently removed from every node by FLUSHALL', () => {
+  it('are permanently removed from every node by FLUSHALL', { tags: 'slow' }, () => {
     for (const quorum of [
       { n: 1, r: 1, w: 1 },
       { n: 3, r: 2, w: 2 },

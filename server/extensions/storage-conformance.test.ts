@@ -33,7 +33,7 @@ const problems: [string, Partial<MapStorage>, RegExp][] = [
   ['an asynchronous dispose', { dispose: () => Promise.resolve() }, /is empty/],
 ];
 
-test.each(problems)('%s is found', (_, wrong, title) => {
+test.each(problems)('%s is found', { tags: 'slow' }, (_, wrong, title) => {
   const failed: string[] = [];
   storageConformance({ ...template, ...wrong }, (name, check) => {
     try {

@@ -177,7 +177,7 @@ describe('hinted handoff', () => {
     expect(fallback.count(partition)).toBe(1);
   });
 
-  it('respects the transfer limit in each direction', () => {
+  it('respects the transfer limit in each direction', { tags: 'slow' }, () => {
     const net = new HandoffNet({
       names: [a, b, c],
       owners: Array.from({ length: 16 }, (_, i) => (i % 2 === 0 ? b : c)),

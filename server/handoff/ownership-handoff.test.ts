@@ -33,7 +33,7 @@ describe('ownership handoff', () => {
     expect(net.handedOver).toHaveLength(1);
   });
 
-  it('starts immediately, or staggered on members that are serving requests', () => {
+  it('starts immediately, or staggered on members that are serving requests', { tags: 'slow' }, () => {
     const beginsOf = (isBusy: boolean) => {
       const net = new HandoffNet({
         names: [a, b, c],

@@ -241,7 +241,7 @@ describe('a cluster that gossips over an unreliable network', () => {
     );
   });
 
-  it('elects a new claimant automatically, which keeps the staged changes', () => {
+  it('elects a new claimant automatically, which keeps the staged changes', { tags: 'slow' }, () => {
     const cluster = new Cluster(1, 4);
     cluster.heal();
     const [a, b, c] = names as [NodeName, NodeName, NodeName];

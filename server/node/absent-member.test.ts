@@ -205,7 +205,7 @@ it.each([
 );
 
 describe('read repair', () => {
-  it('updates a member that missed writes, and then stops writing', () => {
+  it('updates a member that missed writes, and then stops writing', { tags: 'slow' }, () => {
     const cluster = formed({ seed: 5, nodes: 4, handoffLimits: { outgoingMax: 0 } });
     const client = cluster.client(0);
     all(cluster, client, set('v'));

@@ -132,7 +132,9 @@ describe('a cluster formed from nodes with existing keys', () => {
     expect(admin(cluster, 0, 'GET', 'mine')).toBe('v');
   });
 
-  it('serves nothing from a node that has left until it rejoins or is set to run standalone', () => {
+  it('serves nothing from a node that has left until it rejoins or is set to run standalone', {
+    tags: 'slow',
+  }, () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1 });
     cluster.form();
     ask(cluster, cluster.client(0), 'SET', 'ours', 'v');

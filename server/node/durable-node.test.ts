@@ -154,7 +154,7 @@ describe('a node with a disk', () => {
 });
 
 describe('a cluster with disks', () => {
-  it('loses no acknowledged write in a cluster-wide power loss', () => {
+  it('loses no acknowledged write in a cluster-wide power loss', { tags: 'slow' }, () => {
     const three = cluster({ nodes: 3, syncMs: (node) => 3 + 7 * node });
     const client = three.client(0);
     for (let i = 0; i < 300; i++) {
@@ -224,7 +224,7 @@ describe('a corrupt record', () => {
   it.each([
     ['GET', 'k'],
     ['RKV.GET', 'k', 'N', '3', 'R', '2'],
-  ])('is served by the other replicas, and repaired from them: %s', (...command) => {
+  ])('is served by the other replicas, and repaired from them: %s', { tags: 'slow' }, (...command) => {
     const { damaged, wrapStorage } = damageOnNode1();
     // Use a ring that divides evenly among the members, so every key has three owners.
     const four = cluster({ nodes: 4, wrapStorage });
@@ -249,7 +249,9 @@ describe('a corrupt record', () => {
 });
 
 describe('a member that restarts immediately', () => {
-  it('serves reads and peers immediately, briefly delays client writes, and fails none', () => {
+  it('serves reads and peers immediately, briefly delays client writes, and fails none', {
+    tags: 'slow',
+  }, () => {
     for (const seed of [1, 2, 3]) {
       const three = cluster({ nodes: 3, seed, ringSize: 8, quorum: { n: 3, r: 2, w: 3 } });
       three.run(3000);
@@ -314,7 +316,7 @@ describe('a data directory restored from a backup', () => {
     return warnings();
   }
 
-  it.each([1, 2])('triggers a warning after %i starts since the copy', (starts) => {
+  it.each([1, 2])('triggers a warning after %i starts since the copy', { tags: 'slow' }, (starts) => {
     for (const seed of [1, 2, 3])
       expect(warningsAfter(starts, seed)[0]?.reason).toMatch(/keys deleted since then may reappear/);
   });

@@ -77,7 +77,9 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('removes a member that stopped after handing everything off, even if it missed later changes', () => {
+  it('removes a member that stopped after handing everything off, even if it missed later changes', {
+    tags: 'slow',
+  }, () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 4, seed });
       cluster.form();
@@ -141,7 +143,7 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('readmits and repairs a member that lost its state and rejoins', () => {
+  it('readmits and repairs a member that lost its state and rejoins', { tags: 'slow' }, () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true });
       joinAll(cluster, 3);

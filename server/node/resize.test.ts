@@ -10,7 +10,7 @@ import {
 const keys = Array.from({ length: 400 }, (_, i) => `key${i}`);
 
 describe('a cluster whose ring is resized', () => {
-  it('serves all keys before, during and after growing and shrinking', () => {
+  it('serves all keys before, during and after growing and shrinking', { tags: 'slow' }, () => {
     const { cluster, ask, settle } = started({ ringSize: 16 });
     for (const key of keys) ask('SET', key, `${key} 0`);
     let round = 0;

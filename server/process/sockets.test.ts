@@ -50,7 +50,7 @@ test('connections share a buffer, but are answered and closed independently', ()
     other.destroy();
   }));
 
-test('a paused connection is not read, and resumes where it stopped', () =>
+test('a paused connection is not read, and resumes where it stopped', { tags: 'slow' }, () =>
   withServer(async ({ port, heard, sockets }) => {
     const client = connect(port, '127.0.0.1');
     client.write('a');
@@ -70,7 +70,8 @@ test('a paused connection is not read, and resumes where it stopped', () =>
     await expect.poll(() => heard[0]!.length, { timeout: 60_000 }).toBe(1 + many.length);
     client.destroy();
     other.destroy();
-  }));
+  }),
+);
 
 test('a socket without a handle is read like any other', async () => {
   const socket = new Socket();

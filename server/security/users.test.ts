@@ -49,7 +49,7 @@ describe('a password hash', () => {
 });
 
 describe('checking passwords', () => {
-  it('accepts only the correct password', async () => {
+  it('accepts only the correct password', { tags: 'slow' }, async () => {
     const check = new PasswordCheck([await userWithPassword('secret')], {
       limits: { loginFailureDelayMs: 1 },
     });

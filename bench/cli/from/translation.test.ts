@@ -259,7 +259,7 @@ test.each([
     'ycsb load redis -P workloada -p insertcount=50 -p maxexecutiontime=9',
     { keyGenerator: ['ycsb_key', ['partitioned_sequential_int', 0, 50]], duration: '9s' },
   ],
-])('%s', async (line, expected) => {
+])('%s', { tags: 'slow' }, async (line, expected) => {
   const { config } = await translated(line);
   expect(config).toMatchObject(expected);
   const driver = (await builtInDriver(driverNameOf(config)))!;

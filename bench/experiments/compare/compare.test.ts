@@ -191,7 +191,7 @@ describe('errors', () => {
 describe('missing evidence', () => {
   const healthy = times(10, syntheticRun());
 
-  test.each(Object.entries(flawedRuns))('nothing passes if every run %s', (_, flawed) => {
+  test.each(Object.entries(flawedRuns))('nothing passes if every run %s', { tags: 'slow' }, (_, flawed) => {
     for (const baseline of [healthy, times(10, flawed)])
       expect(compare(baseline, times(10, flawed)).conclusion.exitCode).toBeGreaterThanOrEqual(4);
     expect(compare(healthy, [...healthy.slice(1), flawed]).conclusion.outcome).not.toBe('passed');

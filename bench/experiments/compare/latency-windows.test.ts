@@ -25,6 +25,7 @@ function samples(windows: readonly RunWindow[]): Record<number, number> {
 
 test.each([1, 127, 255, 256, 257, 1000, 5003])(
   'merges %i windows into few rows without losing a sample',
+  { tags: 'slow' },
   (count) => {
     const windows = new JoinedWindows();
     const expected: Record<number, number> = {};

@@ -47,7 +47,9 @@ function windowOf(latenciesUs: readonly number[], failures: number): WindowRepor
   return deserialize(serialize(report)) as WindowReport;
 }
 
-test('merged agent windows give the same percentiles and counts as all samples together', () => {
+test('merged agent windows give the same percentiles and counts as all samples together', {
+  tags: 'slow',
+}, () => {
   const samples = fc.array(fc.double({ min: 0.1, max: 5e9, noNaN: true }), { maxLength: 60 });
   fc.assert(
     fc.property(fc.array(fc.tuple(samples, fc.nat(3)), { minLength: 1, maxLength: 6 }), (agents) => {

@@ -9,7 +9,7 @@ import { encodeHistogram } from './histogram-encoding.js';
 const countersOf = (base64: string) =>
   inflateSync(Buffer.from(base64, 'base64').subarray(8)).subarray(40).toString('hex');
 
-test('encodes counts byte for byte like hdr-histogram-js, which can decode them', () => {
+test('encodes counts byte for byte like hdr-histogram-js, which can decode them', { tags: 'slow' }, () => {
   const latencies = fc.array(fc.oneof(fc.nat(20), fc.nat(5000), fc.integer({ min: 0, max: 2 ** 33 })), {
     minLength: 1,
     maxLength: 300,

@@ -88,11 +88,15 @@ test('equal stores pass quickly, and a clear regression fails even on a noisy ma
   expect(slower.failed).toBeGreaterThan(280);
 });
 
-test.each([0.06, 0.25])('unseen deferred work does not pass when long slices vary by %d', (longDeviation) => {
-  // The store has 20% more work. Short slices show 55% more throughput, and long ones still 4% more.
-  const world = { short: -0.44, long: -0.04, deviation: 0.01, longDeviation, tolerance: 0.02 };
-  expect(simulate(world, 500).passed, `seed ${seed}`).toBe(0);
-});
+test.each([0.06, 0.25])(
+  'unseen deferred work does not pass when long slices vary by %d',
+  { tags: 'slow' },
+  (longDeviation) => {
+    // The store has 20% more work. Short slices show 55% more throughput, and long ones still 4% more.
+    const world = { short: -0.44, long: -0.04, deviation: 0.01, longDeviation, tolerance: 0.02 };
+    expect(simulate(world, 500).passed, `seed ${seed}`).toBe(0);
+  },
+);
 
 test('work between the slices is found even if long slices miss it', () => {
   expect(simulate({ short: 0, outside: 0.05, deviation: 0.01, tolerance: 0.02 }, 100).biased).toBe(100);
@@ -113,7 +117,9 @@ test('the p-value reaches 5% exactly where the 95% interval reaches zero', () =>
   expect(sequenceP(shifted)).toBeCloseTo(0.05, 9);
 });
 
-test('the forecast for an open decision is near the number of pairs that it then takes', () => {
+test('the forecast for an open decision is near the number of pairs that it then takes', {
+  tags: 'slow',
+}, () => {
   const forecast = pairsToDecide({ count: 6, mean: 0, deviation: 0.025 }, rulesOf(0.02))!;
   const { pairs } = simulate({ short: 0, deviation: 0.025, tolerance: 0.02 }, 200);
   expect(pairs / forecast).toBeGreaterThan(0.7);

@@ -99,7 +99,7 @@ describe('sequences', () => {
 });
 
 describe('latest_int', () => {
-  test('reads preloaded keys and the worker’s own inserts, favoring the newest', () => {
+  test('reads preloaded keys and the worker’s own inserts, favoring the newest', { tags: 'slow' }, () => {
     const inserted = { count: 0 };
     const world = { workerId: 2, workers: 3, inserted };
     const insert = integersFrom(['insert_sequence', 50], world);

@@ -270,7 +270,7 @@ describe('random_bin', () => {
     return brotliCompressSync(all, { params: { [constants.BROTLI_PARAM_QUALITY]: 4 } }).length / all.length;
   };
 
-  test('does not compress across values, unlike fixed_bin', () => {
+  test('does not compress across values, unlike fixed_bin', { tags: 'slow' }, () => {
     expect(ratio('random_bin:4096', 1000)).toBeGreaterThan(0.999);
     expect(ratio('random_bin:100', 40_000)).toBeGreaterThan(0.999);
     expect(ratio('fixed_bin:4096', 1000)).toBeLessThan(0.5);

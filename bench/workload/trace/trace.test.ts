@@ -191,7 +191,7 @@ describe('a recorded run', () => {
     return Buffer.concat([Buffer.from(recordingHead(operations)), ...chunks]);
   }
 
-  test('round-trips in time order with any keys and threads', () => {
+  test('round-trips in time order with any keys and threads', { tags: 'slow' }, () => {
     const key = fc.oneof(
       fc.nat(1000),
       fc.integer({ min: 0, max: integerKeyMax }),
@@ -338,7 +338,7 @@ describe('captured commands', () => {
     fc.assert(property, fuzz);
   });
 
-  test('may have a value of many megabytes', () => {
+  test('may have a value of many megabytes', { tags: 'slow' }, () => {
     const { trace } = parseRedisMonitor(captureOf(`SET a ${'x'.repeat(12_000_000)}`));
     expect(trace.valueBytes[0]).toBe(12_000_000);
   });

@@ -243,7 +243,9 @@ describe('a disk', () => {
     expect(held).toBeGreaterThan(0);
   });
 
-  it('gets the next batch before waiters are answered, and in-flight buffers are not modified', async () => {
+  it('gets the next batch before waiters are answered, and in-flight buffers are not modified', {
+    tags: 'slow',
+  }, async () => {
     const held: (() => void)[] = [];
     let writes = 0;
     let touched = 0;

@@ -18,7 +18,7 @@ const written = (disk: LogDisk, buffers: readonly Buffer[], offset: number) =>
     disk.write(0, buffers, offset, (error) => (error === undefined ? resolve() : reject(error))),
   );
 
-it('keeps writes while the file grows, however large the burst', async () => {
+it('keeps writes while the file grows, however large the burst', { tags: 'slow' }, async () => {
   // Late zero-filling must not overwrite newer writes.
   const disk = open({
     writeZeroes: (file, bytes, offset, done) =>

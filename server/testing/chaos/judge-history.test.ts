@@ -233,7 +233,7 @@ describe('for the history of a correct store', () => {
     return { history, last: last(there), lost: last(lost) };
   }
 
-  it.each(promises)('the checker reports no violation: %s', (consistency) => {
+  it.each(promises)('the checker reports no violation: %s', { tags: 'slow' }, (consistency) => {
     fc.assert(
       fc.property(requests, (drawn) => {
         const { history, last } = historyOf(drawn);
