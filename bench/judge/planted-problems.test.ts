@@ -97,7 +97,7 @@ test.each([
   '9 16 21 21 20 18 22 24 25 19 17 23 24 26 24 25 26 25 21 20 29 29 29 28 27',
   '14 23 26 38 37 36 47 48 49 48 46 47 41 44 40 40 42 41 42 48 48 48 49 51 51',
   '75 194 209 197 202 224 238 231 237 228 212 218 207 230 244 223 231 259 272 249 227 235 269 267 267',
-])('a real run that starts slowly and wanders is VALID (%#)', (rates) => {
+])('a real run that starts slowly and wanders is VALID (%#)', { tags: 'slow' }, (rates) => {
   const samples = rates.split(' ').flatMap((rate) => {
     const sample = Object.assign(new FineSample(), { count: 100 * Number(rate) });
     sample.buckets[40] = sample.count;
