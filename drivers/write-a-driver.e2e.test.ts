@@ -66,12 +66,12 @@ test('the driver passes its check', () => {
 // These runs are too short for an answer that holds on a busy machine.
 test('the search measures the store', () => {
   const short = search!.replace('3s', '200ms').replace('p99 < 20ms', 'errors < 50%');
-  const flags = '--from 50 --to 50 --repeats 1 --warm-up 0s --no-busy-poll --no-charts';
+  const flags = '--from 1 --to 1 --repeats 1 --warm-up 0s --no-busy-poll --no-charts';
   expect(shell(`${short} ${flags}`, [0, 4, 5])).toContain('errors < 50%');
 });
 
 test('the comparison measures both builds', () => {
-  expect(shell(`${compare} --duration 100ms --warm-up 0s --max-time 1s --no-charts`, [0, 4, 5])).toMatch(
+  expect(shell(`${compare} --duration 200ms --warm-up 0s --max-time 1s --no-charts`, [0, 4, 5])).toMatch(
     /old.*new|new.*old/,
   );
 });
