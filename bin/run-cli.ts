@@ -31,8 +31,7 @@ export async function runCli(): Promise<void> {
   const words = splitToolWords(hideBin(process.argv)).own;
   const parser = createParser(words, await withSmallYoungGeneration(() => loadCommands(verb)));
   try {
-    if (words.length === 1 && asksForHelp(verb))
-      console.log(withGroupHeadings(await parser.getHelp()));
+    if (words.length === 1 && asksForHelp(verb)) console.log(withGroupHeadings(await parser.getHelp()));
     else await parser.parseAsync();
   } catch (error) {
     if (error instanceof UsageError)

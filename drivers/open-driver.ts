@@ -13,11 +13,7 @@ import {
 } from '../bench/config/driver.js';
 
 /** Runs the read of a `cas`, then `meanwhile`, and then the conditional write, whose outcome it returns. */
-type Cas = (
-  key: number | Buffer,
-  value: Buffer,
-  meanwhile?: () => Promise<unknown>,
-) => Promise<Outcome>;
+type Cas = (key: number | Buffer, value: Buffer, meanwhile?: () => Promise<unknown>) => Promise<Outcome>;
 
 /** Runs one operation on an integer or binary key. The driver receives `value` as the generated value. */
 export type Run = (operation: string, key: number | Buffer, value?: Buffer) => Promise<Outcome>;

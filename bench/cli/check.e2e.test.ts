@@ -151,14 +151,15 @@ test('the help shows the flags that most people need, and all of them on request
   const flagsIn = async (...words: string[]) => {
     const { code, stdout } = await callRkv(['bench', ...words]);
     expect(code).toBe(0);
-    return [...stdout.matchAll(/^ +(?:-\w, )?--([\w-]+) /gm)].map(([, flag]) => flag!);
+    return [...stdout.matchAll(/^ {2}(?:-\w,| {3}) --([\w-]+) /gm)].map(([, flag]) => flag!);
   };
   const [few, all] = [await flagsIn('run', '--help'), await flagsIn('run', '--help-all')];
   expect(few).toEqual(expect.arrayContaining(['driver', 'workers', 'duration', 'rate', 'help-all']));
   expect(few.length).toBeLessThan(20);
   expect(all).toEqual(expect.arrayContaining([...few, 'ring-size', 'concurrent-workers', 'verify']));
-  // A search has many runs, so it cannot write one history file or preview one run.
-  const common = all.filter((flag) => flag !== 'history' && flag !== 'dry-run');
+  // A search has many runs, all of one load, so it has no history file, preview, profile or suite.
+  const onlyOfRun = ['history', 'dry-run', 'profile', 'profile-driver', 'suite', 'load'];
+  const common = all.filter((flag) => !onlyOfRun.includes(flag));
   expect(await flagsIn('search', '--help-all')).toEqual(expect.arrayContaining([...common, 'slo']));
   const { stderr } = await callRkv(['bench', 'run', '--ring-sise', '8']);
   expect(stderr).toContain('Unknown flag: --ring-sise; did you mean --ring-size?');

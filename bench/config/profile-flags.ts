@@ -7,6 +7,7 @@ export const profileFlags = {
   },
   'profile-driver': {
     type: 'boolean',
+    hidden: true,
     describe: 'Profile the driver and the load threads instead of the store',
   },
 } as const;

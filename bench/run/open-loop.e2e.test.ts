@@ -153,7 +153,9 @@ describe('an open loop', () => {
          } };`,
       );
       const load = ['--workers', '1', '--rate', '100', '--warm-up', '1400ms', '--report-interval', '200ms'];
-      const { results } = await bench(folder, '--driver', driver, ...load, '--duration', '1s');
+      // Without an endpoint, the driver would be an in-process store, whose busy thread is no flaw.
+      const store = ['--driver', driver, '--endpoint', `127.0.0.1:${await freePort()}`];
+      const { results } = await bench(folder, ...store, ...load, '--duration', '1s');
       expect(results.generator.loadThreadUtilization).toBeGreaterThan(0.9);
       expect(results.verdict.reasons.join()).toMatch(/a load thread was busy/i);
     });
