@@ -8,6 +8,7 @@ import { Worker } from 'node:worker_threads';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+import type { SuiteReport } from '../../../results/suite.js';
 import type { Comparison, MetricComparison } from '../../experiments/compare/comparison.js';
 import { rkv, runRkv, withFolder } from '../run-rkv.js';
 import { freePort, startStore } from '../stores.js';
@@ -33,8 +34,9 @@ interface Seen {
   detail: string;
 }
 
-const workServer = fileURLToPath(new URL('../work-server.js', import.meta.url));
-const workStore = fileURLToPath(new URL('../work-store.js', import.meta.url));
+const fixture = (name: string): string => fileURLToPath(new URL(`../${name}.js`, import.meta.url));
+const workServer = fixture('work-server');
+const workStore = fixture('work-store');
 const kvrocks = join(dirname(rkv), '..', 'docs', 'examples', 'store-kvrocks.mjs');
 
 const stores = (old: string, next: string): string[] => ['--store', `old=${old}`, '--store', `new=${next}`];
@@ -43,6 +45,8 @@ const reads = ['--operations', 'get=1', '--workers', '8', '--tolerance', '2%'];
 const usual = '--work 20000';
 const deferring = '--work 24000 --deferred 0.5';
 const neverPasses = { target: 'never passes', isMet: ({ count }: Tally) => count('passed') === 0 };
+const allPass = { target: 'all pass', isMet: ({ count, repeats }: Tally) => count('passed') === repeats };
+const allFail = { target: 'all fail', isMet: ({ count, repeats }: Tally) => count('failed') === repeats };
 const agrees = {
   target: 'agrees with whole runs, or cannot tell',
   isMet: ({ count }: Tally) => count('disagrees') === 0,
@@ -104,7 +108,62 @@ const trials: Record<string, Trial> = {
     once: () => bothMethods([...stores('redis', 'valkey'), ...ycsb('b')], 30),
     isMet: ({ count, repeats }) => count('agrees') === repeats,
   },
+  'own-built-in': {
+    title: 'a server of our own against itself with the redis driver, tolerance 5%',
+    once: () => ownServer('redis', 20_000),
+    ...allPass,
+  },
+  'own-same': {
+    title: 'the same with a custom driver',
+    once: () => ownServer(fixture('defects/custom-driver'), 20_000),
+    ...allPass,
+  },
+  'own-more-work': {
+    title: 'the same against 15% more work',
+    once: () => ownServer(fixture('defects/custom-driver'), 23_000),
+    ...allFail,
+  },
+  'in-process-same': {
+    title: 'an in-process store against itself, tolerance 5%',
+    once: () => inProcess(1000),
+    ...allPass,
+  },
+  'in-process-more-work': {
+    title: 'the same against 20% more work',
+    once: () => inProcess(1200),
+    ...allFail,
+  },
+  'suite-same': {
+    title: 'the redis suite on Redis against itself, tolerance 5%, every second time beside two CPU hogs',
+    target: 'none fails',
+    once: (repeat) => besideHogs(2 * (repeat % 2), () => suite('redis', stores('redis', 'redis'))),
+    isMet: ({ count }) => count('failed') === 0,
+  },
+  'suite-deletes': {
+    title: 'the kv suite with a custom driver, against deletes that are 30% slower',
+    once: () => {
+      const server = nodeLine(fixture('line-server'), '{port}');
+      return suite('kv', ['--driver', fixture('line-driver'), ...stores(server, `${server} slow:1.3`)]);
+    },
+    ...allFail,
+  },
 };
+
+function nodeLine(script: string, args: string): string {
+  return `'${process.execPath}' '${script}' ${args}`;
+}
+
+function ownServer(driver: string, work: number): Promise<Seen> {
+  const server = (steps: number): string => nodeLine(workServer, `--port {port} --work ${steps}`);
+  const load = ['--operations', 'get=1', '--workers', '8', '--tolerance', '5%'];
+  return gate(['--driver', driver, ...stores(server(20_000), server(work)), ...load]);
+}
+
+function inProcess(work: number): Promise<Seen> {
+  const driver = `'${fixture('work-driver')}'`;
+  const sides = ['--driver', `old=${driver} work=1000`, '--driver', `new=${driver} work=${work}`];
+  return gate([...sides, '--operations', 'get=1', '--tolerance', '5%']);
+}
 
 const given = await yargs(hideBin(process.argv))
   .parserConfiguration({ 'populate--': true })
@@ -114,14 +173,16 @@ const given = await yargs(hideBin(process.argv))
   .strict()
   .parseAsync();
 
-async function compare(flags: readonly string[]): Promise<{ comparison: Comparison; seconds: number }> {
+async function compare<Report = Comparison>(
+  flags: readonly string[],
+): Promise<{ comparison: Report; seconds: number }> {
   const more = ((given['--'] ?? []) as unknown[]).map(String);
   const startedMs = performance.now();
   const { stdout, stderr } = await withFolder((folder) =>
     runRkv(['bench', 'compare', '--json', '--quiet', '--no-charts', ...flags, ...more], folder),
   );
   if (stdout === '') throw new Error(`rkv bench compare failed: ${stderr}`);
-  return { comparison: JSON.parse(stdout) as Comparison, seconds: (performance.now() - startedMs) / 1000 };
+  return { comparison: JSON.parse(stdout) as Report, seconds: (performance.now() - startedMs) / 1000 };
 }
 
 async function gate(flags: readonly string[]): Promise<Seen> {
@@ -133,6 +194,19 @@ async function gate(flags: readonly string[]): Promise<Seen> {
     seconds,
     detail: `${conclusion.headline} [${baseline.runs} pairs${method}]`,
   };
+}
+
+async function suite(name: string, sides: readonly string[]): Promise<Seen> {
+  const { comparison, seconds } = await compare<SuiteReport>([
+    '--suite',
+    name,
+    ...sides,
+    '--tolerance',
+    '5%',
+  ]);
+  const { conclusion, loads } = comparison;
+  const worse = loads.filter(({ state }) => state === 'worse' || state === 'broken').map((load) => load.name);
+  return { outcome: conclusion.outcome, seconds, detail: [conclusion.headline, ...worse].join('; ') };
 }
 
 /** Compares the interval for throughput in slices with that of whole runs. */
