@@ -21,22 +21,40 @@ const socketKinds = isMainThread ? /^(TCPSocket|UDP)/ : /^(TCPSocket|UDP|Pipe)/;
 /** Some clients hide their idle sockets, so one look is not enough. */
 const lookEveryMs = 100;
 
-export class SocketWatch {
+/** In slices, many looks fall between two slices, when nothing is in flight. */
+const waitingShareMin = 0.1;
+
+export class InProcessWatch {
+  readonly #inFlight: () => number;
   #hasSeenSocket = false;
+  #looks = 0;
+  #waitingLooks = 0;
   #timer: NodeJS.Timeout | undefined;
+
+  constructor(inFlight: () => number) {
+    this.#inFlight = inFlight;
+  }
 
   start(): void {
     this.#timer = setInterval(() => this.#look(), lookEveryMs).unref();
   }
 
-  /** Returns whether this thread had a socket open. */
-  stop(): boolean {
+  /**
+   * Returns undefined if this thread had a socket open. `waits` is set if operations waited for something outside
+   * the thread, such as a thread pool, a timer or a native client. A busy thread can hide how long that takes.
+   */
+  stop(): { waits: boolean } | undefined {
     clearInterval(this.#timer);
+    const waits = this.#waitingLooks > waitingShareMin * this.#looks;
     this.#look();
-    return this.#hasSeenSocket;
+    return this.#hasSeenSocket ? undefined : { waits };
   }
 
   #look(): void {
-    this.#hasSeenSocket ||= process.getActiveResourcesInfo().some((kind) => socketKinds.test(kind));
+    const kinds = process.getActiveResourcesInfo();
+    this.#hasSeenSocket ||= kinds.some((kind) => socketKinds.test(kind));
+    this.#looks++;
+    // An operation that only yields with `setImmediate` waits for nothing but this thread.
+    if (this.#inFlight() > kinds.filter((kind) => kind === 'Immediate').length) this.#waitingLooks++;
   }
 }

@@ -173,8 +173,8 @@ export type FromLoadThread =
       rehearsal?: Rehearsal;
       /** Set if the thread profiled itself. */
       stacks?: Stacks | undefined;
-      /** Set if the store ran inside the thread. */
-      inProcess?: Results['inProcess'];
+      /** Set if the store ran inside the process. `waits` is set if part of its work happened outside the thread. */
+      inProcess?: (NonNullable<Results['inProcess']> & { waits?: boolean }) | undefined;
       /** Whether an open loop busy-polled instead of sleeping. */
       hasPolled?: boolean;
       /** The periods in which the process did not run. */

@@ -28,6 +28,8 @@ export interface OpenLoad {
   stop(): void;
   /** Only consumers have this method. */
   produced?(acknowledged: Acknowledged | undefined): void;
+  /** The number of operations that the driver has not answered. Only drivers with `open` have this method. */
+  inFlight?: (() => number) | undefined;
   /** Sends any buffered records. */
   flush(): void;
   close(): Promise<void>;
@@ -130,6 +132,7 @@ async function openOperations(parts: DriverParts, wrap: WrapDriver = (driver) =>
   return {
     begin,
     stop: () => loop.stop(),
+    inFlight: loop instanceof PromiseLoop ? () => loop.inFlight : undefined,
     flush: () => {
       progress?.close();
       verifier?.flush();

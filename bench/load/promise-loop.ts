@@ -168,6 +168,10 @@ export class PromiseLoop {
     return 0;
   }
 
+  get inFlight(): number {
+    return this.#loop.inFlight;
+  }
+
   get endUs(): number {
     return this.#loop.endUs;
   }

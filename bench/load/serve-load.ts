@@ -8,7 +8,7 @@ import { isConsumer } from '../config/delivery.js';
 import { openConsumerLoad } from './delivery/consumer-load.js';
 import { loadDriver } from './find-driver.js';
 import { startHeartbeat } from './heartbeat.js';
-import { mayBeInProcess, SocketWatch } from './in-process.js';
+import { InProcessWatch, mayBeInProcess } from './in-process.js';
 import type { KeptSessions } from './kept-sessions.js';
 import { LoadClock } from './load-loop.js';
 import {
@@ -138,13 +138,16 @@ async function openDriver(parts: Omit<LoadParts, 'driver'>, { port, kept }: Serv
   const open = (): Promise<OpenLoad> =>
     openLoad({ ...parts, driver, stoppedDuring: heartbeat?.stoppedDuring });
   const load = await (kept?.open(open) ?? open());
-  const sockets = mayBeInProcess(plan, driver) ? new SocketWatch() : undefined;
+  const watch = mayBeInProcess(plan, driver) ? new InProcessWatch(() => load.inFlight?.() ?? 0) : undefined;
   return {
     ...load,
     begin: () => {
-      sockets?.start();
+      watch?.start();
       load.begin();
     },
-    facts: () => ({ ...load.facts(), rehearsal, inProcess: sockets?.stop() === false ? cost : undefined }),
+    facts: () => {
+      const seen = watch?.stop();
+      return { ...load.facts(), rehearsal, inProcess: seen && { ...cost, ...seen } };
+    },
   };
 }

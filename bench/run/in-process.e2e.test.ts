@@ -62,6 +62,25 @@ test('a store with a lock is opened again, and its busy thread is not a flaw', a
   expect(verdict.flaws!.map(({ code }) => code)).not.toContain('generator-saturated');
 });
 
+test.each([
+  ['only yields', 'await new Promise(setImmediate)', false],
+  ['waits for a timer', 'await new Promise((done) => setTimeout(done, 5))', true],
+  ['waits for the thread pool', "await crypto.subtle.digest('SHA-256', Buffer.alloc(8))", true],
+])('a busy thread hides work only if it happens elsewhere: a store that %s', async (_, wait, isHidden) => {
+  const { verdict } = await withFolder(async (folder) => {
+    const driver = `export default { name: 'busy', operations: ['get'], open: () => ({ async run() {
+      for (const end = performance.now() + 1; performance.now() < end; );
+      ${wait};
+      return { kind: 'ok' };
+    } }) };`;
+    await writeFile(join(folder, 'busy.mjs'), driver);
+    const load = ['--driver', './busy.mjs', '--operations', 'get', '--workers', '100', '--duration', '900ms'];
+    await callRkv(['bench', 'run', ...load, '--no-charts', '--results', 'out'], folder);
+    return (await readRunFiles(join(folder, 'out'))).results;
+  });
+  expect(verdict.flaws!.some(({ code }) => code === 'generator-saturated')).toBe(isHidden);
+});
+
 test('a driver that knows the address of a server is not in-process', async () => {
   const top = `const net = await import('node:net'), server = net.createServer();
     await new Promise((done) => server.listen(0, '127.0.0.1', () => net.connect(server.address().port, '127.0.0.1', done)));`;

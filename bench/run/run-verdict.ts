@@ -87,7 +87,8 @@ export function verdictInput(
     measuredSeconds: collector.measuredMs / 1000,
     warmUpSeconds: plan.warmUpMs / 1000,
     busyShare: generator.loadThreadUtilization,
-    isInProcess: ends.length === 0 ? isInProcess : ends.every(({ inProcess }) => inProcess),
+    isInProcess:
+      ends.length === 0 ? isInProcess : ends.every(({ inProcess }) => inProcess && !inProcess.waits),
     proxyBusyShare: generator.proxyUtilization,
     serversLost,
     workers: collector.whole.concurrentWorkers,
