@@ -48,3 +48,12 @@ test.each(['127.0.0.1:1', 'mine://127.0.0.1:1/', 'redis://127.0.0.1:1/0'])(
   '%s needs only the host and port',
   (store) => open(store, ({ endpoints }) => expect(endpoints).toEqual([{ host: '127.0.0.1', port: 1 }])),
 );
+
+test("an error of a client library is reported with the driver's name", async () => {
+  const fail: Use = () => {
+    throw new Error('Connection is closed.');
+  };
+  await expect(open('127.0.0.1:1', fail)).rejects.toThrow(
+    'driver mine could not open a session: Connection is closed.',
+  );
+});

@@ -1,6 +1,7 @@
 // Stands between a load and a custom driver, so that the driver's mistakes neither end the run nor count as the store's.
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { reasonOf } from '../../../platform/rkv-error.js';
 import type { Driver, DriverOptions, Session, WorkerOptions } from '../../config/driver.js';
 import type { DriverMistakes } from '../../judge/judge-driver.js';
 import { watchKeyText } from './key-text-watch.js';
@@ -55,7 +56,7 @@ export class DriverGuard {
       ...driver,
       ...described,
       openTicketed: async (context) =>
-        this.#usingUrl(await this.#unlessUnhandled(driver.openTicketed!(context))),
+        this.#usingUrl(await this.#opened(() => driver.openTicketed!(context))),
     };
   }
 
@@ -68,7 +69,7 @@ export class DriverGuard {
     const driver = this.#driver;
     const { timeoutMs, endpoints } = options;
     const open = (): Session | Promise<Session> => driver.open!(workerId, options);
-    let session = await this.#unlessUnhandled(open());
+    let session = await this.#opened(open);
     // A driver may connect only for its first operation.
     if (this.#url.problem !== undefined && canProbe(driver))
       await within(timeoutMs, probeSession(session, 1));
@@ -85,6 +86,15 @@ export class DriverGuard {
     return watchKeyText(session, () => {
       this.mistakes.decodesKeys = true;
     });
+  }
+
+  /** A client library's own message, such as "Connection is closed.", does not say where it came from. */
+  async #opened<T>(open: () => T | Promise<T>): Promise<T> {
+    try {
+      return await this.#unlessUnhandled(open());
+    } catch (cause) {
+      throw new Error(`driver ${this.#driver.name} could not open a session: ${reasonOf(cause)}`, { cause });
+    }
   }
 
   #unlessUnhandled<T>(opened: T | Promise<T>): Promise<T> {
