@@ -20,7 +20,7 @@ function notesOf(open: NonNullable<Driver['open']>, endpoints = ['127.0.0.1:1'])
 }
 
 test('if a store rejects the load, the error is reported and no writes are announced', async () => {
-  expect(await notesOf(refuse)).toBe('the store refuses the login');
+  expect(await notesOf(refuse)).toBe('driver x could not open a session: the store refuses the login');
 });
 
 test('if a store accepts the load, the writes are still announced', { tags: 'slow' }, async () => {
