@@ -49,7 +49,14 @@ export function capacityOf(trials: readonly Trial[], confidence: number): Capaci
     return Math.exp(from + (places - 1) * step);
   };
   const tail = (1 - confidence) / 2;
-  return { rate: quantile(0.5), interval: { low: quantile(tail), high: quantile(1 - tail) } };
+  const interval = { low: quantile(tail), high: quantile(1 - tail) };
+  // The model takes a single failure on a cliff for an outlier. The interval may allow for that, but the estimate
+  // stays below the rate from which every trial failed.
+  const passedMax = Math.max(...counted.filter(({ passed }) => passed).map(({ rate }) => rate));
+  const failsFrom = Math.min(...counted.map(({ rate }) => rate).filter((rate) => rate > passedMax));
+  if (quantile(0.5) <= failsFrom) return { rate: quantile(0.5), interval };
+  const rate = Math.sqrt(passedMax * failsFrom);
+  return { rate, interval: { ...interval, low: Math.min(interval.low, rate) } };
 }
 
 /**

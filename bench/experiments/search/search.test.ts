@@ -90,6 +90,17 @@ describe('a search', () => {
     expect(capacityOf(search(() => true).trials, 0.95)).toBeUndefined();
   });
 
+  test('does not estimate a capacity above a cliff', () => {
+    const p99s = { 20: 0.41, 40: 0.5, 80: 0.52, 160: 0.86, 226: 0.71, 269: 1.28, 320: 292 };
+    const trials = Object.entries(p99s).map(([rate, valueMs]) => ({
+      ...trial(1000 * Number(rate), valueMs < 5),
+      levels: [{ metric: 'p99', valueMs, boundMs: 5 }],
+    }));
+    const { rate } = capacityOf(trials, 0.95)!;
+    expect(rate).toBeGreaterThan(269_000);
+    expect(rate).toBeLessThan(320_000);
+  });
+
   test('does not let one bad trial decide', () => {
     const seen = new Set<number>();
     const { step } = search((rate) => {
