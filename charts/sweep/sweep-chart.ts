@@ -82,17 +82,22 @@ function storeName({ label, facts }: Sweep['stores'][number]): string {
   return version.toLowerCase().startsWith(`${label.toLowerCase()} `) ? version : `${label} (${version})`;
 }
 
-/** The highest line need not be a significant lead, so the header says where it is one. */
-function leadFacts({ stores, points, rankings }: Sweep, metric: SweepMetric | undefined): PageFact[] {
+/** The highest line need not be a significant lead, so the header says who leads, and who trails where none does. */
+export function leadFacts({ stores, points, rankings }: Sweep, metric: SweepMetric | undefined): PageFact[] {
   if (metric === undefined || stores.length < 2) return [];
-  const leads = rankings.filter((one) => one.metric === metric && isLead(one, stores.length));
-  if (leads.length === 0) return [{ name: '', text: 'No store was shown to be significantly best' }];
-  const leaders = [...new Set(leads.map(({ best }) => best))].map((label) =>
-    points.length === 1
-      ? label
-      : `${label} at ${leads.filter(({ best }) => best === label).length} of ${points.length} points`,
-  );
-  return [{ name: 'Significantly best', text: leaders.join(', ') }];
+  const own = rankings.filter((one) => one.metric === metric);
+  const leaders = own.filter((one) => isLead(one, stores.length)).map(({ best }) => best);
+  const trailers = own
+    .filter((one) => !isLead(one, stores.length))
+    .flatMap(({ gaps }) => gaps.filter(({ finding }) => finding === 'behind').map(({ store }) => store));
+  const fact = (name: string, labels: readonly string[]): PageFact[] => {
+    const places = (label: string): string =>
+      ` at ${labels.filter((one) => one === label).length} of ${points.length} points`;
+    const texts = [...new Set(labels)].map((label) => label + (points.length === 1 ? '' : places(label)));
+    return texts.length === 0 ? [] : [{ name, text: texts.join(', ') }];
+  };
+  const facts = [...fact('Significantly best', leaders), ...fact('Significantly behind', trailers)];
+  return facts.length > 0 ? facts : [{ name: '', text: 'No store was shown to be significantly best' }];
 }
 
 /** A chart is often shared without its report, so it names the stores that lost data too. */
