@@ -45,16 +45,25 @@ export class InProcessWatch {
    */
   stop(): { waits: boolean } | undefined {
     clearInterval(this.#timer);
-    const waits = this.#waitingLooks > waitingShareMin * this.#looks;
-    this.#look();
-    return this.#hasSeenSocket ? undefined : { waits };
+    this.#isWaiting();
+    return this.#hasSeenSocket ? undefined : { waits: this.#waitingLooks > waitingShareMin * this.#looks };
   }
 
   #look(): void {
+    this.#looks++;
+    if (this.#isWaiting()) this.#waitingLooks++;
+    // The workers of a busy thread may all be between two operations, and start the next ones in this turn.
+    else
+      setImmediate(() => {
+        if (this.#isWaiting()) this.#waitingLooks++;
+      });
+  }
+
+  /** Also notes whether a socket is open. */
+  #isWaiting(): boolean {
     const kinds = process.getActiveResourcesInfo();
     this.#hasSeenSocket ||= kinds.some((kind) => socketKinds.test(kind));
-    this.#looks++;
     // An operation that only yields with `setImmediate` waits for nothing but this thread.
-    if (this.#inFlight() > kinds.filter((kind) => kind === 'Immediate').length) this.#waitingLooks++;
+    return this.#inFlight() > kinds.filter((kind) => kind === 'Immediate').length;
   }
 }
