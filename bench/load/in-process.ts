@@ -37,6 +37,8 @@ export class InProcessWatch {
 
   start(): void {
     this.#timer = setInterval(() => this.#look(), lookEveryMs).unref();
+    // A load may end before the timer first fires.
+    setImmediate(() => this.#look());
   }
 
   /**
@@ -45,11 +47,12 @@ export class InProcessWatch {
    */
   stop(): { waits: boolean } | undefined {
     clearInterval(this.#timer);
-    this.#isWaiting();
+    this.#checkSockets();
     return this.#hasSeenSocket ? undefined : { waits: this.#waitingLooks > waitingShareMin * this.#looks };
   }
 
   #look(): void {
+    this.#checkSockets();
     this.#looks++;
     if (this.#isWaiting()) this.#waitingLooks++;
     // The workers of a busy thread may all be between two operations, and start the next ones in this turn.
@@ -59,11 +62,12 @@ export class InProcessWatch {
       });
   }
 
-  /** Also notes whether a socket is open. */
+  #checkSockets(): void {
+    this.#hasSeenSocket ||= process.getActiveResourcesInfo().some((kind) => socketKinds.test(kind));
+  }
+
+  /** An operation that only yields with `setImmediate` waits for nothing but this thread. */
   #isWaiting(): boolean {
-    const kinds = process.getActiveResourcesInfo();
-    this.#hasSeenSocket ||= kinds.some((kind) => socketKinds.test(kind));
-    // An operation that only yields with `setImmediate` waits for nothing but this thread.
-    return this.#inFlight() > kinds.filter((kind) => kind === 'Immediate').length;
+    return this.#inFlight() > process.getActiveResourcesInfo().filter((kind) => kind === 'Immediate').length;
   }
 }

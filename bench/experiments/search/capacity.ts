@@ -50,8 +50,8 @@ export function capacityOf(trials: readonly Trial[], confidence: number): Capaci
   };
   const tail = (1 - confidence) / 2;
   const interval = { low: quantile(tail), high: quantile(1 - tail) };
-  // The model takes a single failure on a cliff for an outlier. The interval may allow for that, but the estimate
-  // stays below the rate from which every trial failed.
+  // The model can mistake a single failure after a steep rise for an outlier. The interval allows for that, but
+  // the estimate stays below the first rate that failed with no pass above it.
   const passedMax = Math.max(...counted.filter(({ passed }) => passed).map(({ rate }) => rate));
   const failsFrom = Math.min(...counted.map(({ rate }) => rate).filter((rate) => rate > passedMax));
   if (quantile(0.5) <= failsFrom) return { rate: quantile(0.5), interval };
