@@ -7,6 +7,7 @@ import type { ConfigurationProblem } from '../../platform/configuration-error.js
 import { RkvError } from '../../platform/rkv-error.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedLaunch } from '../config/plan-store.js';
+import { redirectionNotes } from './command-store.js';
 import { definitionOf } from './find-store.js';
 import { failureTimeoutMsDefault } from './node-group.js';
 
@@ -33,6 +34,7 @@ export async function checkLaunch(
     return refused('faults', ['Windows cannot pause a process; use kill or delay, or run rkv in WSL']);
   if (store?.launch === undefined) return { problems: [], notes: dataDirNotes(bundled?.dataDir) };
   const { launch, label } = store;
+  if (launch.command !== undefined) return { problems: [], notes: redirectionNotes(label, launch.args) };
   const { cluster, isolate } = await definitionOf(launch);
   const messages = launch.cluster === undefined ? [] : clusterArgumentProblems(launch, cluster);
   if (messages.length > 0) return refused('store', messages);

@@ -40,3 +40,16 @@ export function commandProblem(program: string, args: readonly string[]): string
     .find((written) => !known.includes(written));
   return unknown && `has ${unknown}, which is not a placeholder; use ${known.join(', ')}`;
 }
+
+/** A redirection that is joined to its file, such as `2>/dev/null`, may also be a real argument, so it is not refused. */
+export function redirectionNotes(label: string, args: readonly string[]): string[] {
+  // In a Redis ACL rule, `>` adds a password.
+  const rule = args.indexOf('--user');
+  const operators = args
+    .slice(0, rule < 0 ? undefined : rule)
+    .flatMap((word) => /^(?:[\d&]?>>?|<(?!.*>))(?=\S+$)/.exec(word) ?? []);
+  return operators.map(
+    (operator) =>
+      `${label} runs without a shell, so the word that begins with ${operator} is an argument. To redirect, write sh -c "...".`,
+  );
+}

@@ -1,6 +1,6 @@
 // Resolves `--store` before anything runs: it finds the program or module, and selects the driver.
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
-import { delimiter, dirname, resolve } from 'node:path';
+import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
+import { delimiter, dirname, extname, resolve } from 'node:path';
 import * as z from 'zod';
 import { builtInStore } from '../../drivers/index.js';
 import type {
@@ -11,7 +11,7 @@ import type {
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { readFlags } from '../config/config-layer.js';
 import { dashed, flagNames, flagOf } from '../config/flags.js';
-import { importUserModule } from '../config/import-user-module.js';
+import { importUserModule, moduleExtensions } from '../config/import-user-module.js';
 import {
   driverOfStore,
   type PlannedLaunch,
@@ -42,7 +42,7 @@ export interface FoundStore {
 
 /** Rejects with a ConfigurationError if the specification is invalid or its program is missing. */
 export async function findStore(text: string, pin: boolean): Promise<FoundStore> {
-  const spec = parseStoreSpec(text);
+  const spec = asModuleIfOne(parseStoreSpec(text));
   const { label } = spec;
   if (spec.type === 'url')
     return { store: { label }, layer: { endpoints: [spec.url] }, needsDriver: !isStoreUrl(spec.url) };
@@ -73,6 +73,21 @@ export async function findStore(text: string, pin: boolean): Promise<FoundStore>
     layer: { driver: driver.startsWith('.') ? resolve(base, driver) : driver, ...clusterSettings(own) },
     driverOptions,
   };
+}
+
+/**
+ * A JavaScript file followed by `{port}` is a server to execute, or a store module that fills in the port itself. Only its
+ * text can tell, because importing a server would start it.
+ */
+function asModuleIfOne(spec: StoreSpec): StoreSpec {
+  if (spec.type !== 'command' || !moduleExtensions.includes(extname(spec.program))) return spec;
+  const { label, program: path, args } = spec;
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return spec;
+  const source = readFileSync(path, 'utf8');
+  const isScript = source.startsWith('#!') && isExecutable(path) && !source.includes('defineStore');
+  const hasExport =
+    /\b(?:export\s+default|export\s*\{[^}]*\bdefault|module\.exports|exports\.default)\b/.test(source);
+  return hasExport && !isScript ? { type: 'module', label, path, args } : spec;
 }
 
 function launchOfCommand(
