@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { prepareRun } from '../run/prepare-run.js';
+import { groupPlans } from './client-groups.js';
 import type { BenchFlags } from './flags.js';
 import type { BenchConfigInput } from './schema.js';
 
@@ -23,11 +24,14 @@ test.each<[BenchFlags, Groups, string[]]>([
   expect(notes.filter((note) => note.includes('no effect'))).toHaveLength(expected.length);
 });
 
-test.each<BenchFlags>([{ endpoint: ['redis://127.0.0.1:2'] }, { keyPrefix: 'safe:' }])(
-  'a flag that says where to write is refused if no group follows it: %j',
-  async (flags) => {
-    const a = { endpoint, keyPrefix: 'a:' };
-    await expect(prepareRun({ endpoint, groups: { a } }, flags)).rejects.toThrow('every group has its own');
-    await prepareRun({ endpoint, groups: { a, b: {} } }, flags);
-  },
-);
+test.each<[BenchFlags, string]>([
+  [{ endpoint: ['redis://127.0.0.1:2'] }, 'endpoint'],
+  [{ store: ['redis://127.0.0.1:2'] }, 'store'],
+  [{ keyPrefix: 'safe:' }, 'keyPrefix'],
+])("a group's own setting wins over %j, with a warning if no group follows the flag", async (flags, name) => {
+  const a = { endpoint, keyPrefix: 'a:' };
+  const { plan, notes } = await prepareRun({ driver: 'redis', groups: { a } }, flags);
+  expect(groupPlans(plan)).toMatchObject([{ keyPrefix: 'a:', endpoints: [{ port: 1 }] }]);
+  expect(notes).toEqual([expect.stringContaining(`"${name}" has no effect`)]);
+  expect((await prepareRun({ driver: 'redis', groups: { a, b: {} } }, flags)).notes).toEqual([]);
+});

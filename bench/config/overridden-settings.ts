@@ -1,9 +1,7 @@
 // Finds the top-level settings that reach no client group, so that none is dropped without a word.
-import { isDeepStrictEqual } from 'node:util';
-import type { ConfigurationProblem } from '../../platform/configuration-error.js';
-import { groupPlans, groupsOf, hasGroups, roleOf } from './client-groups.js';
+import { groupsOf, hasGroups, roleOf } from './client-groups.js';
 import { readLayer } from './config-layer.js';
-import { type BenchFlags, settingFlags, settingOf } from './flags.js';
+import { settingFlags, settingOf } from './flags.js';
 import { notInherited } from './plan-delivery.js';
 import type { BenchPlan } from './plan-types.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
@@ -36,6 +34,7 @@ export function overriddenSettings(plan: BenchPlan, layers: readonly Layer[]): S
     const named = written.map(({ workload }) => workload && workloadConfig(workload, load.keyPrefix));
     const replaced = settingsIn([...named, ...written]);
     if (replaced.has('commands')) replaced.add('operations');
+    if (replaced.has('endpoints')) replaced.add('store');
     for (const key of notInherited({ produce: load.delivery?.via })) replaced.add(key as Setting);
     return { role: roleOf(load), replaced };
   });
@@ -52,26 +51,4 @@ export function overriddenNote(setting: Setting): string {
   const name =
     setting === 'mode' ? 'rate' : (settingFlags.find((flag) => settingOf(flag) === setting) ?? setting);
   return `The run's setting "${name}" has no effect on the load, because no group inherits it; set it in a group.`;
-}
-
-/** A flag that says where to write must not lose against the file. */
-export function misdirectedProblems(plan: BenchPlan, flags: BenchFlags): ConfigurationProblem[] {
-  const loads = groupPlans(plan);
-  const isElsewhere =
-    hasGroups(plan) &&
-    plan.setup === undefined &&
-    loads.every(({ endpoints }) => !isDeepStrictEqual(endpoints, plan.endpoints));
-  const isPrefixUnused =
-    hasGroups(plan) && loads.every(({ keyPrefix }) => !keyPrefix?.startsWith(flags.keyPrefix ?? ''));
-  const rules: [path: string, applies: unknown, key: string][] = [
-    ['--endpoint', flags.endpoint?.length && isElsewhere, 'endpoint'],
-    ['--store', flags.store?.length && isElsewhere, 'endpoint'],
-    ['--key-prefix', flags.keyPrefix && isPrefixUnused, 'keyPrefix'],
-  ];
-  return rules
-    .filter(([, applies]) => applies)
-    .map(([path, , key]) => ({
-      path,
-      message: `would have no effect, because every group has its own ${key}; remove theirs, or this flag`,
-    }));
 }

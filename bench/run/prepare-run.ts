@@ -9,7 +9,6 @@ import type { Driver } from '../config/driver.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
 import type { BenchFlags } from '../config/flags.js';
 import {
-  misdirectedProblems,
   overriddenNote,
   overriddenSettings,
   type Setting,
@@ -81,8 +80,7 @@ export async function prepareRun(
     problems,
   );
   const launch = plan && (await checkLaunch(plan));
-  if (plan !== undefined)
-    problems.push(...networkProblems(plan), ...misdirectedProblems(plan, flags), ...launch!.problems);
+  if (plan !== undefined) problems.push(...networkProblems(plan), ...launch!.problems);
   if (found !== undefined && plan !== undefined)
     problems.push(...endpointProblems(plan, found), ...proxyProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)
