@@ -88,7 +88,7 @@ function options(yargs: Argv): Argv {
       driver:
         'Driver of all sides. Repeat it to compare drivers, each with a label and options: "big=./lru.ts max=1000"',
       config: 'Configuration file with the load for all sides of --store',
-      duration: `How long each side is measured in each pair (default ${slicedDurationsMs.seen / 1000}s in slices, or ${slicedDurationsMs.unseen / 1000}s for remote stores; files keep their own)`,
+      duration: `How long each side is measured in each pair (default ${slicedDurationsMs.seen / 1000}s in slices, or ${slicedDurationsMs.unseen / 1000}s for remote stores, unless a file sets its own)`,
       results: 'Results folder; each comparison gets a subfolder (default results)',
       charts: 'Write comparison.png and report.html next to the runs (--no-charts turns it off)',
       json: 'Print the comparison as JSON',

@@ -46,15 +46,6 @@ async function inSlices(series: Series, plan: ComparisonPlan): Promise<Compariso
   const startedMs = performance.now();
   const isForced = settings.method === 'slices';
   const sides = inFolders(plan.sides, series);
-  if (
-    sides.some(
-      ({ hasOwnDuration, plan: { durationMs } }) =>
-        !hasOwnDuration && durationMs > wholeRunDefaults.durationMs,
-    )
-  )
-    series.note(
-      'Each side runs for its default duration in every pair; --duration 2s gives a quicker answer.',
-    );
   const { comparison, unsuitable } = await compareInSlices(series, {
     ...settings,
     sides,

@@ -35,16 +35,12 @@ export async function planComparison(line: CompareLine): Promise<ComparisonPlan>
     const message = `slices do not apply, because ${obstacle.reason}; use --method runs`;
     throw new ConfigurationError([{ path: '--method', message }]);
   }
-  // Files keep the gate and the duration that they had before there were slices, unless the user asks for a quick answer.
+  // Files keep the gate that they had before there were slices, and in whole runs also the duration.
   const areFiles = files.length > 0;
-  const sliced = areFiles && (method ?? maxTimeMs) === undefined ? sides : short;
   const isFree = !asksForRuns && method === undefined;
-  const reason = isFree
-    ? ((obstacle ?? sliceObstacle(sliced))?.reason ?? uninterruptedReason(sides))
-    : undefined;
+  const reason = isFree ? (obstacle?.reason ?? uninterruptedReason(sides)) : undefined;
   const isSliced = !asksForRuns && reason === undefined;
-  const wholeSides =
-    areFiles && (sliced === sides || !isSliced) ? sides : withDuration(sides, wholeRunDefaults.durationMs);
+  const wholeSides = areFiles && !isSliced ? sides : withDuration(sides, wholeRunDefaults.durationMs);
   const gateOf: ComparisonPlan['gateOf'] = (isMeasured) => {
     const gate = chooseGate(
       metrics ?? (areFiles ? classicMetrics : undefined),
@@ -58,7 +54,7 @@ export async function planComparison(line: CompareLine): Promise<ComparisonPlan>
     settings,
     method: isSliced ? 'slices' : 'runs',
     reason,
-    sides: isSliced ? sliced : wholeSides,
+    sides: isSliced ? short : wholeSides,
     wholeSides,
     noisePairs:
       settings.noisePairs ??
