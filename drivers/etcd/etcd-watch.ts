@@ -151,7 +151,7 @@ class Watcher implements Consumer {
     if (created && this.#nextRevision === 0) this.#nextRevision = Number(header?.revision ?? 0) + 1;
     if (Number(compact_revision) > this.#nextRevision) {
       this.#nextRevision = Number(compact_revision);
-      this.#inbox.discarded('etcd compacted revisions that the watch had not read');
+      this.#inbox.discarded?.('etcd compacted revisions that the watch had not read');
     }
     for (const { kv: { value, mod_revision } = {} } of events) {
       this.#nextRevision = Number(mod_revision) + 1;
