@@ -121,6 +121,7 @@ async function runAndReport(
     ...prepared,
     signal,
     note,
+    ...(given.quiet && { warn: console.error }),
     watch: page,
     pause: OverwritePause.inTerminal(),
     charts: given.charts,

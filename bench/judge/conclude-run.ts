@@ -8,6 +8,7 @@ import { counted, oneLine } from '../../results/format.js';
 import { recoveryChecks } from '../../results/recovery-checks.js';
 import type { Results, RunEnd } from '../../results/schema.js';
 import { guaranteeChecks } from '../verify/index.js';
+import { unhandledFlaw } from './judge-driver.js';
 
 /**
  * Returns the stored conclusion. Results from version 0.1 have none, so the conclusion is computed for them.
@@ -32,6 +33,7 @@ export function concludeRun(results: Results): Conclusion {
     ...ofStore,
     verdictCheck(results),
     operationsCheck(results),
+    ...driverChecks(results),
     ...outputChecks(results),
   ]);
 }
@@ -86,6 +88,15 @@ function operationsCheck({ total: { ok, failed } }: Results): Check {
   if (ok > 0) return { ...check, outcome: 'passed', reason: `${counted(ok, 'operation')} succeeded` };
   const reason = failed > 0 ? `all ${counted(failed, 'operation')} failed` : 'no operation ran';
   return { ...check, outcome: 'inconclusive', exitCode: ExitCode.failure, reason };
+}
+
+/** The measurement goes on after an unhandled error, but the error may be the driver's only report of a problem. */
+function driverChecks({ verdict }: Results): Check[] {
+  const reason = unhandledFlaw(verdict)?.problem;
+  const check = { kind: 'output', name: 'driver does not crash', required: true } as const;
+  return reason === undefined
+    ? []
+    : [{ ...check, outcome: 'inconclusive', exitCode: ExitCode.incomplete, reason }];
 }
 
 /** Reports files that were not written, and data that should have been removed from the store. */

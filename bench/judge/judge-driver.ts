@@ -13,6 +13,8 @@ export interface DriverMistakes {
   unhandled?: { count: number; first: string };
   /** Set if the driver decoded a binary key as UTF-8. */
   decodesKeys?: true;
+  /** Set if the driver did not read the password of its URL. That distorts no result, so it is only a warning. */
+  ignoresPassword?: true;
 }
 
 /** How to fix each mistake. `rkv bench check --connect` gives the same advice. */
@@ -21,6 +23,11 @@ export const driverAdvice = {
   unhandled: "Await every promise, and listen for the client's 'error' event",
   keys: "Pass a Buffer to the store as it is, or use key.toString('latin1')",
 } as const;
+
+/** Returns the flaw of a run whose driver threw an error outside of any operation, which counts as a crash. */
+export function unhandledFlaw({ flaws }: Verdict): Flaw | undefined {
+  return flaws?.find(({ code }) => code === 'driver-error-unhandled');
+}
 
 export function withDriverFlaws(
   verdict: Verdict,

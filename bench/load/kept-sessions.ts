@@ -1,5 +1,7 @@
-// Keeps the sessions of an in-process store open from one load of a run to the next. Closing them could close the store,
-// or discard its records.
+// Holds the sessions of an in-process store that would discard its records if they were closed between two loads of a
+// run. bench/run/session-trial.ts decides which stores those are.
+import { within } from './guards/probe-session.js';
+import { closeMsMax } from './load-plan.js';
 import type { OpenLoad } from './open-load.js';
 
 export class KeptSessions {
@@ -20,7 +22,9 @@ export class KeptSessions {
     this.#loads.push(load);
   }
 
+  /** Closes the newest sessions first, so that those which only read cannot overwrite what earlier ones flush. */
   async close(): Promise<void> {
-    await Promise.allSettled(this.#loads.splice(0).map((load) => load.close()));
+    for (const load of this.#loads.splice(0).reverse())
+      await within(closeMsMax, load.close()).catch(() => {});
   }
 }

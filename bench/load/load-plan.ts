@@ -32,6 +32,8 @@ export interface LoadPlan {
   /** Omitted for a rehearsal, a preload and other loads that are in no result. */
   isMeasured?: true;
   profiling?: LoadProfiling;
+  /** Whether the sessions of an in-process store stay open until a load without this setting, or the end of the thread. */
+  keepsSessions?: boolean;
   role?: GroupRole;
   /** `thread` and `workerIds` count within the client group. These place them in the run. */
   runThread?: number;
@@ -173,8 +175,11 @@ export type FromLoadThread =
       rehearsal?: Rehearsal;
       /** Set if the thread profiled itself. */
       stacks?: Stacks | undefined;
-      /** Set if the store ran inside the process. `waits` is set if part of its work happened outside the thread. */
-      inProcess?: (NonNullable<Results['inProcess']> & { waits?: boolean }) | undefined;
+      /**
+       * Set if the store ran inside the process. `waits` is set if part of its work happened outside the thread, and
+       * `closes` if its sessions have a `close` method.
+       */
+      inProcess?: (NonNullable<Results['inProcess']> & { waits?: boolean; closes?: boolean }) | undefined;
       /** Whether an open loop busy-polled instead of sleeping. */
       hasPolled?: boolean;
       /** The periods in which the process did not run. */

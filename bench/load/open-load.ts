@@ -26,6 +26,10 @@ import { Workload } from './workload.js';
 export interface OpenLoad {
   begin(): void;
   stop(): void;
+  /** Counts an error that the driver left unhandled towards `shutdownOnError`. Consumers lack this method. */
+  crashed?(): void;
+  /** Whether the sessions have a `close` method. */
+  closes?: boolean;
   /** Only consumers have this method. */
   produced?(acknowledged: Acknowledged | undefined): void;
   /** The number of operations that the driver has not answered. Only drivers with `open` have this method. */
@@ -65,6 +69,11 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
   const load = await openSender({ ...parts, driver: guard.driver, driverOptions: guard.options });
   return {
     ...load,
+    begin: () => {
+      // An unmeasured load stops only for a failed operation. The run reports the errors of all its loads.
+      if (parts.plan.isMeasured) guard.onUnhandled = load.crashed;
+      load.begin();
+    },
     close: () => load.close().finally(() => guard.close()),
     facts: () => ({ ...load.facts(), driverMistakes: guard.mistakes }),
   };
@@ -124,24 +133,23 @@ async function openOperations(parts: DriverParts, wrap: WrapDriver = (driver) =>
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
   const gating = { meter, pauses, gate, driverOptions, isTemporary: driver.isTemporary?.bind(driver) };
-  const { loop, begin, close, reconnect } = await openLoop(wrap(driver, common), { ...gating, ...common });
+  const looping = { ...gating, ...common };
+  const { loop, close, reconnect, ...opened } = await openLoop(wrap(driver, common), looping);
   reconnecting?.use(recorder, reconnect);
   endUs = () => loop.endUs;
   waitedUs = () => loop.waitedUs;
   takeSleptMs = () => loop.takeSleptMs();
   return {
-    begin,
+    ...opened,
     stop: () => loop.stop(),
+    crashed: () => loop.crashed(),
     inFlight: loop instanceof PromiseLoop ? () => loop.inFlight : undefined,
     flush: () => {
       progress?.close();
       verifier?.flush();
       recording?.flush();
     },
-    close: async () => {
-      timer?.close();
-      await close();
-    },
+    close: () => close().finally(() => timer?.close()),
     facts: () => factsOf({ isOpen, timer, pauses, workload }),
   };
 }
@@ -162,9 +170,10 @@ function factsOf(load: {
 }
 
 interface OpenLoop {
-  loop: Pick<PromiseLoop | TicketedLoop, 'endUs' | 'stop' | 'waitedUs' | 'takeSleptMs'>;
+  loop: Pick<PromiseLoop | TicketedLoop, 'endUs' | 'stop' | 'crashed' | 'waitedUs' | 'takeSleptMs'>;
   begin(): void;
   close(): Promise<void>;
+  closes: boolean;
   reconnect: TicketedSession['reconnect'];
 }
 
@@ -182,6 +191,7 @@ async function openLoop(
       loop,
       begin: () => loop.begin(session),
       close: () => session.close(),
+      closes: true,
       reconnect: session.reconnect?.bind(session),
     };
   }
@@ -200,6 +210,7 @@ async function openLoop(
     loop,
     reconnect: (worker) => reopened![worker]!.reopen(),
     begin: () => loop.begin(sessions),
+    closes: opened.some((session) => session.close !== undefined),
     close: async () => {
       await Promise.allSettled(sessions.map((session) => session.close?.()));
     },

@@ -185,6 +185,11 @@ export class PromiseLoop {
     this.#loop.interrupt();
   }
 
+  /** Reports an error of the driver that belongs to no operation. */
+  crashed(): void {
+    this.#loop.failed(true);
+  }
+
   /** Runs a worker's operations back to back. */
   async #work(worker: number): Promise<void> {
     const loop = this.#loop;

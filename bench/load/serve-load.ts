@@ -32,7 +32,7 @@ export interface ServedLoad extends Partial<Pick<LoadParts, 'gate' | 'clock' | '
   line: TimerLine | undefined;
   /** Whether the load has the thread to itself. */
   ownsThread: boolean;
-  /** Takes over the sessions of an in-process store when the load ends. */
+  /** Set if the thread serves several loads. It takes over the sessions of a plan with `keepsSessions`. */
   kept?: KeptSessions | undefined;
   /** Called if a session does not close in time. Exits the thread if the load owns it. */
   abandon(): void;
@@ -101,6 +101,8 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
     probe.stop();
     load!.flush();
     const timeout = setTimeout(abandon, closeMsMax);
+    // An error that the last operations left unhandled arrives in the next turn of the event loop.
+    if (gate === undefined) await new Promise(setImmediate);
     const facts = load!.facts();
     post({
       kind: 'finished',
@@ -110,7 +112,7 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
       ...facts,
       ...(profiled && { stacks: profiled.stop() }),
     });
-    if (kept !== undefined && facts.inProcess !== undefined) kept.keep(load!);
+    if (kept !== undefined && plan.keepsSessions && facts.inProcess !== undefined) kept.keep(load!);
     else await load!.close().catch(() => {});
     clearTimeout(timeout);
     port.close();
@@ -137,6 +139,7 @@ async function openDriver(parts: Omit<LoadParts, 'driver'>, { port, kept }: Serv
   post({ kind: 'opening' });
   const open = (): Promise<OpenLoad> =>
     openLoad({ ...parts, driver, stoppedDuring: heartbeat?.stoppedDuring });
+  if (!plan.keepsSessions) await kept?.close();
   const load = await (kept?.open(open) ?? open());
   const watch = mayBeInProcess(plan, driver) ? new InProcessWatch(() => load.inFlight?.() ?? 0) : undefined;
   return {
@@ -147,7 +150,11 @@ async function openDriver(parts: Omit<LoadParts, 'driver'>, { port, kept }: Serv
     },
     facts: () => {
       const seen = watch?.stop();
-      return { ...load.facts(), rehearsal, inProcess: seen && { ...cost, ...seen } };
+      return {
+        ...load.facts(),
+        rehearsal,
+        inProcess: seen && { ...cost, ...seen, closes: load.closes === true },
+      };
     },
   };
 }

@@ -256,6 +256,11 @@ export class TicketedLoop implements TicketedContext {
     this.#loop.interrupt();
   }
 
+  /** Reports an error of the driver that belongs to no operation. */
+  crashed(): void {
+    this.#loop.failed(true);
+  }
+
   failure(code: string, definite: boolean, example: string): number {
     return ticketFailed + this.#recorder.failure(code, definite, example);
   }

@@ -1,13 +1,13 @@
 // Tests driver modules whose store lives in the load thread.
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { callRkv } from '../testing/call-rkv.js';
 import { readRunFiles } from '../testing/run-files.js';
 import { withFolder } from '../testing/run-rkv.js';
 
-function runMap({ top = '', open = '', put = 'true', close = '' }, ...flags: string[]) {
+function runMap({ top = '', open = '', put = 'true', close = '', preload = true }, ...flags: string[]) {
   return withFolder(async (folder) => {
     const driver = `import { writeFileSync } from 'node:fs';
       const map = new Map(), held = new Set(); ${top}
@@ -26,7 +26,7 @@ function runMap({ top = '', open = '', put = 'true', close = '' }, ...flags: str
       './map.mjs',
       '--key-generator',
       'uniform_int:100',
-      '--preload',
+      ...(preload ? ['--preload'] : []),
       '--operations',
       'get,put',
     ];
@@ -45,6 +45,98 @@ test('one instance lasts from the preload to the final reads, even if closing cl
   const { code, total } = await runMap({ close: 'map.clear()' }, ...verified);
   expect([code, total.missing]).toEqual([0, 0]);
 });
+
+test('a store that closing clears keeps its preload, and its writes without one', async () => {
+  const preloaded = await runMap({ close: 'map.clear()' }, '--max-operations', '500');
+  const { code, verification } = await runMap({ close: 'map.clear()', preload: false }, ...verified);
+  expect([preloaded.total.missing, code, verification!.broken]).toEqual([0, 0, []]);
+  expect(verification!.writeOnce!.acknowledged).toBeGreaterThan(0);
+});
+
+/** Each session reads the file when it opens, and `save` writes its `data` or its `added` records when it closes. */
+function runFile(save: string, ...flags: string[]) {
+  return withFolder(async (folder) => {
+    const driver = `import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+      const lines = (records) => [...records].map((record) => record.join(' ') + '\\n').join('');
+      export default { name: 'file', operations: ['get', 'put'], open(id) {
+        appendFileSync('calls', \`+\${id} \`);
+        const text = readFileSync('data', { encoding: 'utf8', flag: 'a+' });
+        const data = new Map(text.split('\\n').filter(Boolean).map((line) => line.split(' '))), added = new Map();
+        return {
+          run(name, drawKey, drawValue) {
+            const key = String(drawKey());
+            if (name === 'get') return data.has(key) ? { kind: 'ok', value: Buffer.from(data.get(key), 'hex') } : { kind: 'missing' };
+            added.set(key, data.set(key, drawValue().toString('hex')).get(key));
+            return { kind: 'ok' };
+          },
+          async close() {
+            await new Promise((done) => setTimeout(done, 200));
+            ${save};
+            appendFileSync('calls', \`-\${id} \`);
+          },
+        };
+      } };`;
+    await writeFile(join(folder, 'file.mjs'), driver);
+    const load = '--driver ./file.mjs --workers 1 --key-generator uniform_int:20 --max-operations 100'.split(
+      ' ',
+    );
+    const { code } = await callRkv(
+      ['bench', 'run', ...load, ...flags, '--no-charts', '--results', 'out'],
+      folder,
+    );
+    const calls = await readFile(join(folder, 'calls'), 'utf8');
+    return { code, calls, ...(await readRunFiles(join(folder, 'out'))).results };
+  });
+}
+
+test('the sessions of the preload close before those of the load open', async () => {
+  const { total, calls } = await runFile(
+    "appendFileSync('data', lines(added))",
+    '--preload',
+    '--operations',
+    'get',
+  );
+  expect([total.ok, total.missing]).toEqual([100, 0]);
+  expect(calls.match(/[+-]1\b/g)!.join('')).toMatch(/^(\+1-1)+$/);
+});
+
+test.each(["appendFileSync('data', lines(added))", "writeFileSync('data', lines(data))"])(
+  'the final reads follow the close of a driver that then calls %s',
+  async (save) => {
+    const { code, verification } = await runFile(save, '--verify', '--operations', 'get,put');
+    expect([code, verification!.lostWrites?.count, verification!.audit.unread]).toEqual([0, 0, 0]);
+  },
+);
+
+const throwsAt = (count: number) => ({
+  top: `let puts = 0; const fail = () => void setImmediate(() => { throw new Error('the store is corrupt'); });`,
+  put: `(++puts === ${count} && fail(), true)`,
+});
+
+test.each([
+  ['the preload', 50, [], 'completed'],
+  ['the load', 110, [], 'completed'],
+  ['a load with --shutdown-on-error', 110, ['--shutdown-on-error'], 'crashed'],
+])('an unhandled error in %s exits with 2', async (_, count, flags, end) => {
+  const load = ['--rate', '500', '--no-busy-poll', '--max-operations', '300', ...flags];
+  const { code, run, conclusion } = await runMap(throwsAt(count), ...load);
+  expect([code, run.end]).toEqual([2, end]);
+  expect(JSON.stringify(conclusion!.checks)).toContain('the store is corrupt');
+});
+
+test('an unhandled error in a comparison exits with 2', () =>
+  withFolder(async (folder) => {
+    const driver = `let calls = 0;
+      export default { name: 'own', open: (_, { settings }) => ({ async run() {
+        if (settings.fails && ++calls === 5) setImmediate(() => { throw new Error('the store is corrupt'); });
+        return { kind: 'ok' };
+      } }) };`;
+    await writeFile(join(folder, 'own.mjs'), driver);
+    const sides = ['--driver', 'a=./own.mjs', '--driver', 'b=./own.mjs fails=1'];
+    const load = '--operations put --duration 200ms --pairs 2 --no-charts'.split(' ');
+    const { code, stderr } = await callRkv(['bench', 'compare', ...sides, ...load], folder);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/b: .*the store is corrupt/)]);
+  }));
 
 test('a store that drops writes fails', async () => {
   expect((await runMap({ put: "key !== '7'" }, ...verified)).code).toBe(4);

@@ -35,6 +35,7 @@ import { RunFaults, type RunFaultsOptions } from './run-faults.js';
 import { noFiles, RunFiles, type RunOutput } from './run-files.js';
 import type { RunProfiler } from './run-profiler.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
+import type { RunSessions } from './run-sessions.js';
 import type { RunVerification } from './run-verification.js';
 
 /** The machine is sampled once per report interval, clamped to this range. */
@@ -52,6 +53,8 @@ export interface RunOptions {
   signal: AbortSignal;
   /** Receives progress messages. */
   note(line: string): void;
+  /** Receives warnings, which `--quiet` does not hide. Defaults to `note`. */
+  warn?(line: string): void;
   /** The terminal's progress display, if there is one. */
   live: LiveView | undefined;
   /** Makes a VALID verdict a required check. */
@@ -77,6 +80,8 @@ interface MeasuredRunOptions extends RunOptions {
   /** Set for a run that gets no folder, and is too short for readings of the machine. */
   isBrief?: boolean;
   verification: RunVerification | undefined;
+  /** The list grows while the run is verified. */
+  crashes: RunSessions['crashes'];
 }
 
 export interface RunOutcome {
@@ -254,6 +259,8 @@ export class MeasuredRun {
     const { plan, found, host, signal, note, store, watch, history } = this.#options;
     if (this.#verification !== undefined && !signal.aborted) {
       watch?.activity('verifying');
+      // A driver may flush its writes when it closes.
+      await terminateInTime(this.#threads);
       await faults.whenSettled(signal, (unsettled) => {
         if (unsettled === undefined) note('Verifying: reading the written keys again ...');
         return this.#verification!.audit({ plan, found, host, signal, note, unsettled });
@@ -278,7 +285,7 @@ export class MeasuredRun {
     measured: Measured,
     verification: Results['verification'],
   ): Promise<RunOutcome> {
-    const { plan, hash, signal, store, storeProbe, host } = this.#options;
+    const { plan, hash, signal, store, storeProbe, host, note, warn = note } = this.#options;
     const agents = host.reports?.();
     const found = resultsOf({
       ...measured,
@@ -299,7 +306,9 @@ export class MeasuredRun {
       verification,
       recorded: files.trace && recordedFacts(files.trace),
     });
-    found.verdict = withDriverFlaws(found.verdict, measured.ends);
+    found.verdict = withDriverFlaws(found.verdict, [...this.#options.crashes, ...measured.ends]);
+    if (measured.ends.some(({ driverMistakes }) => driverMistakes?.ignoresPassword))
+      warn(`Warning: driver ${plan.driver} did not use the URL's password; it is in settings.password.`);
     const results = withThresholds(found, plan.thresholds);
     const topicsLeft = await this.#removeTopics();
     if (topicsLeft.length > 0) results.topicsLeft = topicsLeft;

@@ -7,6 +7,7 @@ import type { GroupPlan } from '../config/bench-plan.js';
 import { waitMsMax } from '../config/time-schema.js';
 import type { AuditPlan, FromLoadThread, OperationsReport } from '../load/load-plan.js';
 import type { LoadHost } from '../load/load-threads.js';
+import { observedHost } from '../load/observed-host.js';
 import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 
 /**
@@ -78,15 +79,7 @@ export function hostThatReports(
   kinds: readonly FromLoadThread['kind'][],
   onMessage: () => void,
 ): LoadHost {
-  return {
-    startDelayMs: host.startDelayMs,
-    watch: (options) => host.watch(options),
-    openThread(plan) {
-      const thread = host.openThread(plan);
-      thread.on('message', ({ kind }) => kinds.includes(kind) && onMessage());
-      return thread;
-    },
-  };
+  return observedHost(host, { onMessage: ({ kind }) => kinds.includes(kind) && onMessage() });
 }
 
 function readsOf(plan: GroupPlan): Pick<GroupPlan, 'operations'> & Partial<GroupPlan> {

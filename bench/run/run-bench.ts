@@ -20,9 +20,10 @@ import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, probeIntervalMs, type RunOptions, type RunOutcome } from './measured-run.js';
 import { needsOneInstance } from './one-instance.js';
 import { writeResults } from './run-files.js';
+import { RunSessions } from './run-sessions.js';
 import { RunVerification } from './run-verification.js';
 import type { OverwritePause } from './store-data/overwrite-pause.js';
-import { RunData } from './store-data/run-data.js';
+import { type Announcement, RunData } from './store-data/run-data.js';
 import { warmUpServers } from './warm-up-servers.js';
 
 /** Makes a run take turns with others. */
@@ -47,7 +48,7 @@ interface RunBenchOptions extends RunOptions {
   slices?: RunInSlices | undefined;
   charts: boolean;
   /** Receives the announcement of which keys will be written, before the first write. Defaults to `note`. */
-  onWrites?(line: string): void;
+  onWrites?(announcement: Announcement): void;
   /** Set if a user is watching, who can cancel a run that would overwrite data. */
   pause?: OverwritePause | undefined;
   /** Called with the results before the charts are drawn. */
@@ -60,10 +61,9 @@ interface RunBenchOptions extends RunOptions {
  * stopping the servers.
  */
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
-  const { plan, found, signal, note, slices, profiler, onWrites = note } = options;
+  const { plan, found, signal, note, slices, profiler } = options;
   checkOwnNetwork(plan);
-  const isBrief = slices?.borrowed !== undefined;
-  const hash = isBrief ? '' : await checkRun(options);
+  const hash = slices?.borrowed === undefined ? await checkRun(options) : '';
   // Start the first load thread now, so that it loads its code while the store is being prepared.
   const hasWorkers = plan.agents === undefined && !('object' in found.reference);
   const endSpare = hasWorkers && slices === undefined ? startSpareWorker() : undefined;
@@ -80,38 +80,10 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
       if (agents === undefined) return undefined;
     }
     const host = agents ?? slices?.unmeasuredHost ?? kept?.host ?? localHost;
-    const served = await servedPlan(options, store);
-    slices?.onStore(store);
-    const storeProbe = probeOf({ ...options, plan: served }, store);
-    await storeProbe.measureFresh();
-    const unmeasured = { plan: served, driver: found.reference, host, signal, note };
-    const verification = plan.verify && new RunVerification(plan.verify);
-    const data = new RunData({
-      ...unmeasured,
-      found,
-      isBrief,
-      onWrites,
-      pause: options.pause,
-      preloadOf: verification && ((load, part) => verification.preloadOptions(load, part)),
-    });
-    // The warm-up's writes are not in the verified history. A verified run therefore warms up before the
-    // preload, so that the warm-up cannot overwrite the preloaded records.
-    if (verification !== undefined) await warmUpServers(unmeasured);
-    const outcome = await withStoreData(data, options, async () => {
-      if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
-      if (signal.aborted) return undefined;
-      await profiler?.start(served, store);
-      return measure({
-        ...options,
-        plan: served,
-        host: slices?.host ?? host,
-        hash,
-        store,
-        storeProbe,
-        isBrief,
-        verification,
-      }).finally(() => kept?.close());
-    });
+    const outcome = await runOnStore(
+      { ...options, plan: await servedPlan(options, store) },
+      { host, store, hash, kept },
+    );
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);
     // Release the agents before drawing charts. Other runs may need the agents, and this thread cannot reply
@@ -128,10 +100,58 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
   }
 }
 
+interface RunPlace {
+  /** Where the loads run, except for a measured one in slices. */
+  host: LoadHost;
+  kept: KeptThreads | undefined;
+  store: StartedStore | undefined;
+  hash: string;
+}
+
+/** Prepares the store's data, measures, and cleans up. The plan has the store's addresses. */
+async function runOnStore(
+  options: RunBenchOptions,
+  { kept, ...place }: RunPlace,
+): Promise<RunOutcome | undefined> {
+  const { plan, found, signal, note, slices, profiler, onWrites = ({ line }) => note(line) } = options;
+  const isBrief = slices?.borrowed !== undefined;
+  const sessions = new RunSessions();
+  slices?.onStore(place.store);
+  const storeProbe = probeOf(options, place.store);
+  await storeProbe.measureFresh();
+  const unmeasured = { plan, driver: found.reference, host: sessions.on(place.host), signal, note };
+  const verification = plan.verify && new RunVerification(plan.verify);
+  const data = new RunData({
+    ...unmeasured,
+    found,
+    isBrief,
+    onWrites,
+    pause: options.pause,
+    preloadOf: verification && ((load, part) => verification.preloadOptions(load, part)),
+  });
+  // The warm-up's writes are not in the verified history. A verified run therefore warms up before the
+  // preload, so that the warm-up cannot overwrite the preloaded records.
+  if (verification !== undefined) await warmUpServers(unmeasured);
+  return withStoreData(data, options, async () => {
+    await data.announce();
+    await sessions.decideOrder({ ...unmeasured, found }, verification);
+    await data.fill();
+    if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
+    if (signal.aborted) return undefined;
+    await profiler?.start(plan, place.store);
+    const host = sessions.on(slices?.host ?? place.host);
+    const { crashes } = sessions;
+    return measure({ ...options, ...place, host, crashes, storeProbe, isBrief, verification }).finally(() =>
+      kept?.close(),
+    );
+  });
+}
+
 async function storeOf({
   plan,
   signal,
   note,
+  warn = note,
   watch,
   profiler,
   slices,
@@ -140,7 +160,7 @@ async function storeOf({
   if (borrowed !== undefined) return { ...borrowed, stop: async () => {} };
   const mayGetFaults = watch !== undefined;
   const nodeOption = await profiler?.open(plan);
-  return startStore({ plan, signal, note, mayGetFaults, nodeOption }).catch((error: unknown) => {
+  return startStore({ plan, signal, note, warn, mayGetFaults, nodeOption }).catch((error: unknown) => {
     // Ctrl-C cancels the start.
     if (!signal.aborted) throw error;
     return undefined;
@@ -188,7 +208,7 @@ async function measure(
   }
 }
 
-/** Prepares the store, runs the load, and then cleans up even if the load failed. */
+/** Calls `run`, and then cleans up the store even if it failed. */
 async function withStoreData(
   data: RunData,
   { note, slices }: RunBenchOptions,
@@ -196,7 +216,6 @@ async function withStoreData(
 ): Promise<RunOutcome | undefined> {
   let outcome: RunOutcome | undefined;
   try {
-    await data.prepare();
     outcome = await run();
   } finally {
     const restored = await data.restore();

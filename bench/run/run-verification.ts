@@ -89,6 +89,7 @@ export class RunVerification {
   #writeOnce: WriteOnceKeys | undefined;
   /** Why the run has no write-once keys. */
   #noWriteOnce = interrupted;
+  #writeOnceObstacle: string | undefined;
   #sampledOneIn = 1;
   #unseenReads = 0;
   #startUs = 0;
@@ -155,10 +156,15 @@ export class RunVerification {
     else if (this.#refused.size < refusedKeysMax && this.#history.isRecorded(key)) this.#refused.add(key);
   }
 
+  /** Leaves out the write-once keys, whose sessions would be open beside the load's. */
+  omitWriteOnce(reason: string): void {
+    this.#writeOnceObstacle = reason;
+  }
+
   /** Starts the write-once keys, if the run has any. Call this just before the load starts. Never rejects. */
   async startWriting({ plan: run, found, host, signal, note }: AuditContext): Promise<void> {
     const plan = verifyingLoad(run);
-    const rate = writeOnceRate(plan, found.driver);
+    const rate = this.#writeOnceObstacle ?? writeOnceRate(plan, found.driver);
     if (typeof rate === 'string') {
       this.#noWriteOnce = rate;
       return;

@@ -15,6 +15,7 @@ interface StartOptions {
   plan: BenchPlan;
   signal: AbortSignal;
   note(line: string): void;
+  warn(line: string): void;
   /** Whether faults that are not in the plan may be injected during the run. */
   mayGetFaults: boolean;
   /** An option for every Node.js process of the store. */

@@ -3,7 +3,6 @@
 // writes, preloads, judges itself and cleans up as usual.
 import { freemem } from 'node:os';
 import { threadsOf } from '../../config/client-groups.js';
-import { mayBeInProcess } from '../../load/in-process.js';
 import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { SlicedLoad, type Turn } from '../../load/paired/sliced-load.js';
 import type { RunOutcome } from '../../run/measured-run.js';
@@ -77,11 +76,7 @@ export async function measurePair(options: PairOptions): Promise<PairOutcome> {
 
 /** Returns new threads for each side, or none if the sides can share theirs. */
 export function ownThreadsOf(sides: readonly SeriesRun[]): SharedThreads[] {
-  return sides.some(needsOwnThreads)
-    ? sides.map(
-        ({ plan, found }) => new SharedThreads(mayBeInProcess(plan, found.driver) ? 'one store' : 'one side'),
-      )
-    : [];
+  return sides.some(needsOwnThreads) ? sides.map(() => new SharedThreads('one side')) : [];
 }
 
 class RunningPair {

@@ -71,14 +71,14 @@ export async function runSeries(
   const started = new Date();
   const page = given.ui === undefined ? undefined : await openLivePage(given.ui, note);
   let end: SeriesEnd;
+  let series: Series | undefined;
   try {
     if (hasFolder) await mkdir(folder, { recursive: true });
     end = await untilInterrupted((interrupted) => {
       const signal = page === undefined ? interrupted : AbortSignal.any([interrupted, page.stopSignal]);
       const isVerbose = given.verbose === true;
-      return measure(
-        new Series({ folder, signal, subject, isResumable, isVerbose, watch: page, note, warn }),
-      );
+      series = new Series({ folder, signal, subject, isResumable, isVerbose, watch: page, note, warn });
+      return measure(series);
     });
   } finally {
     page?.close();
@@ -94,6 +94,8 @@ export async function runSeries(
       conclusion: end.conclusion,
     });
   if (hasFolder && existsSync(folder)) await finish(request, folder, end.isComplete);
+  if (series?.driverCrash !== undefined && end.conclusion.exitCode === ExitCode.success)
+    throw new RkvError(series.driverCrash, { exitCode: ExitCode.incomplete });
   return end.conclusion.exitCode;
 }
 

@@ -3,6 +3,7 @@ import { ExitCode } from '../../../platform/exit-codes.js';
 import { reasonOfFailure } from '../../../platform/file-failure.js';
 import { RkvError } from '../../../platform/rkv-error.js';
 import { writeWholeFile } from '../../../results/write-whole-file.js';
+import { unhandledFlaw } from '../../judge/judge-driver.js';
 import { unwritableFolder } from '../../report/files/index.js';
 import type { RunWatch } from '../../report/live/run-watch.js';
 import { renderReport } from '../../report/terminal/console-report.js';
@@ -11,6 +12,7 @@ import type { PreparedRun } from '../../run/prepare-run.js';
 import { type RunInSlices, runBench } from '../../run/run-bench.js';
 import type { RunProfiler } from '../../run/run-profiler.js';
 import { OverwritePause } from '../../run/store-data/overwrite-pause.js';
+import type { Announcement } from '../../run/store-data/run-data.js';
 import { withoutBusyFlaw } from './busy-client.js';
 import { measuredFiles } from './measured-files.js';
 import { type SubjectRecord, subjectFileName } from './subject-record.js';
@@ -58,7 +60,8 @@ export class Series {
   readonly pause = OverwritePause.inTerminal();
   readonly #parts: SeriesParts;
   readonly #deadline = new AbortController();
-  readonly #announced = new Set<string>();
+  readonly #said = new Set<string>();
+  #driverCrash: string | undefined;
 
   constructor(parts: SeriesParts) {
     this.#parts = parts;
@@ -105,7 +108,8 @@ export class Series {
       charts: choices.charts ?? false,
       strict: choices.strict ?? false,
       note: choices.note ?? (() => {}),
-      onWrites: choices.note ?? ((line) => this.announceWrites(run, line)),
+      warn: (line) => this.warnOnce(line),
+      onWrites: (writes) => (choices.note ? choices.note(writes.line) : this.announceWrites(run, writes)),
     }).catch((error: unknown) => {
       // The error of a load thread that died does not say whose it was.
       if (run.label !== undefined && error instanceof RkvError && error.exitCode === ExitCode.incomplete)
@@ -114,6 +118,8 @@ export class Series {
     });
     if (outcome === undefined) return undefined;
     subject.checkRun(plan, outcome.results, warn);
+    const crash = unhandledFlaw(outcome.results.verdict);
+    if (crash !== undefined) this.#driverCrash ??= `${labelled(run, crash.problem)}. ${crash.advice}`;
     if (isVerbose) this.note(`${renderReport(outcome.results, outcome.folder, { verbose: true })}\n`);
     return run.isClient ? { ...outcome, results: withoutBusyFlaw(outcome.results) } : outcome;
   }
@@ -123,10 +129,22 @@ export class Series {
     return this.#parts.subject.checkFiles(measuredFiles(run));
   }
 
-  /** Says which keys a run writes, once for each label. */
-  announceWrites({ label = '' }: SeriesRun, line: string): void {
-    if (!this.#announced.has(label)) this.note(label === '' ? line : `${label}: ${line}`);
-    this.#announced.add(label);
+  /** Describes the first error that a driver left unhandled in any run. */
+  get driverCrash(): string | undefined {
+    return this.#driverCrash;
+  }
+
+  /** Says which keys a run writes, unless an earlier run with its label wrote the same. */
+  announceWrites(run: SeriesRun, { line, id }: Announcement): void {
+    if (this.#isNew(labelled(run, id))) this.note(labelled(run, line));
+  }
+
+  warnOnce(line: string): void {
+    if (this.#isNew(line)) this.#parts.warn(line);
+  }
+
+  #isNew(text: string): boolean {
+    return !this.#said.has(text) && Boolean(this.#said.add(text));
   }
 
   /** Replaces a file in the series' folder atomically. Anything but a string is written as JSON. */
@@ -143,4 +161,8 @@ export class Series {
       throw unwritableFolder(this.folder, reasonOfFailure(error));
     });
   }
+}
+
+function labelled({ label }: SeriesRun, text: string): string {
+  return label ? `${label}: ${text}` : text;
 }

@@ -114,7 +114,14 @@ export class SharedStores {
     for (const at of order) {
       const side = sides[at]!;
       const signal = this.#signal;
-      this.#stores[at] = await startStore({ plan: side.plan, signal, note: () => {}, mayGetFaults: false });
+      const warn = (line: string): void => this.#series.warnOnce(line);
+      this.#stores[at] = await startStore({
+        plan: side.plan,
+        signal,
+        note: () => {},
+        warn,
+        mayGetFaults: false,
+      });
       this.#listsKeys[at] ??= await listsKeys(side, this.#stores[at]);
     }
     // An in-process store gets new threads for each load, which are what holds its data.

@@ -6,7 +6,7 @@ import { DriverGuard } from './driver-guard.js';
 type Use = (options: WorkerOptions) => unknown;
 
 /** Opens a driver that makes no connection, and reads its options in `onOpen` and `onRun`. */
-async function open(store: string, onOpen: Use, onRun: Use = () => {}): Promise<void> {
+async function open(store: string, onOpen: Use, onRun: Use = () => {}): Promise<DriverGuard> {
   const driver: Driver = {
     name: 'mine',
     open(_, options) {
@@ -27,6 +27,7 @@ async function open(store: string, onOpen: Use, onRun: Use = () => {}): Promise<
     false,
   );
   await guard.driver.open!(1, { ...guard.options, ownPuts: { add() {}, pick: () => undefined } });
+  return guard;
 }
 
 const hostAndPort: Use = ({ endpoints }) => ({ ...endpoints[0] });
@@ -46,7 +47,17 @@ test.each([
 
 test.each(['127.0.0.1:1', 'mine://127.0.0.1:1/', 'redis://127.0.0.1:1/0'])(
   '%s needs only the host and port',
-  (store) => open(store, ({ endpoints }) => expect(endpoints).toEqual([{ host: '127.0.0.1', port: 1 }])),
+  async (store) => {
+    await open(store, ({ endpoints }) => expect(endpoints).toEqual([{ host: '127.0.0.1', port: 1 }]));
+  },
+);
+
+test.each(['redis://default:s3cret@127.0.0.1:1', 'redis://:s3cret@127.0.0.1:1'])(
+  '%s names no user with other rights, so ignoring its password is only noted',
+  async (url) => {
+    expect((await open(url, ({ settings }) => settings.password)).mistakes).toEqual({});
+    expect((await open(url, hostAndPort)).mistakes).toEqual({ ignoresPassword: true });
+  },
 );
 
 test("an error of a client library is reported with the driver's name", async () => {

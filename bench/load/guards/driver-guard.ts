@@ -14,7 +14,8 @@ const pollMs = 50;
 const connectMsMax = 1000;
 
 export class DriverGuard {
-  readonly mistakes: DriverMistakes = {};
+  readonly #mistakes: DriverMistakes = {};
+  onUnhandled: (() => void) | undefined;
   readonly #driver: Driver;
   readonly #url: UrlUse;
   readonly #unsubscribe: (() => void) | undefined;
@@ -29,10 +30,15 @@ export class DriverGuard {
     this.#url = new UrlUse(driver, options);
     if (!ownsThread) return;
     this.#unsubscribe = onUnhandledError((description) => {
-      this.mistakes.unhandled ??= { count: 0, first: description };
-      this.mistakes.unhandled.count++;
+      this.#mistakes.unhandled ??= { count: 0, first: description };
+      this.#mistakes.unhandled.count++;
       for (const reject of this.#opening) reject(new Error(description));
+      this.onUnhandled?.();
     });
+  }
+
+  get mistakes(): DriverMistakes {
+    return { ...this.#mistakes, ...(this.#url.ignoresPassword && { ignoresPassword: true }) };
   }
 
   /** The options to open the driver with. */
@@ -80,11 +86,11 @@ export class DriverGuard {
         open,
         untilReachable: () => this.#untilReachable(),
         onRenewed: () => {
-          this.mistakes.renewedSessions = (this.mistakes.renewedSessions ?? 0) + 1;
+          this.#mistakes.renewedSessions = (this.#mistakes.renewedSessions ?? 0) + 1;
         },
       });
     return watchKeyText(session, () => {
-      this.mistakes.decodesKeys = true;
+      this.#mistakes.decodesKeys = true;
     });
   }
 

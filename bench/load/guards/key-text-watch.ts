@@ -25,6 +25,6 @@ export function watchKeyText(session: Session, onDecoded: () => void): Session {
       return session.run(operation, left > 0 ? drawWatched : drawKey, drawValue, expected);
     },
     cancel: () => session.cancel?.(),
-    close: () => session.close?.(),
+    ...(session.close && { close: () => session.close!() }),
   };
 }

@@ -30,9 +30,9 @@ export class UrlUse {
     this.#driver = driver;
     this.#read = readByDriver.get(driver) ?? new Set();
     readByDriver.set(driver, this.#read);
-    // Database 0 and `tls=false` are what a driver does anyway.
+    // Database 0, `tls=false` and the user `default` are what a driver gets anyway.
     this.#named = [...new Set(endpoints.flatMap(({ urlSettings = [] }) => urlSettings))].filter(
-      (name) => name in parts && Boolean(options.settings[name]),
+      (name) => name in parts && Boolean(options.settings[name]) && !isDefaultUser(name, options),
     );
     const settings = { ...options.settings };
     for (const name of this.#named) this.#watch(settings, name, settings[name], name);
@@ -45,14 +45,23 @@ export class UrlUse {
     };
   }
 
-  /** Says what the driver has ignored so far, or is undefined. */
+  /** Says which ignored settings make it unsafe to run, or is undefined. */
   get problem(): string | undefined {
-    const unread = this.#named.filter((name) => !this.#read.has(name));
-    if (unread.length === 0 || this.#read.has(wholeUrl)) return undefined;
+    const unread = this.#unread;
+    if (unread.length === 0 || this.ignoresPassword) return undefined;
     const list = new Intl.ListFormat('en');
     const what = list.format(new Set(unread.map((name) => parts[name]!)));
     const settings = list.format(unread.map((name) => `settings.${name}`));
     return `driver "${this.#driver.name}" does not use the URL's ${what}, so nothing was written; connect with the endpoint's url or with ${settings}, or give only HOST:PORT`;
+  }
+
+  /** A password alone decides neither where a driver writes nor with whose rights, so it is no reason to refuse a run. */
+  get ignoresPassword(): boolean {
+    return this.#unread.join() === 'password';
+  }
+
+  get #unread(): string[] {
+    return this.#read.has(wholeUrl) ? [] : this.#named.filter((name) => !this.#read.has(name));
   }
 
   #watch<T extends object>(target: T, name: string, initial: unknown, mark: PropertyKey): T {
@@ -70,4 +79,8 @@ export class UrlUse {
       },
     });
   }
+}
+
+function isDefaultUser(name: string, { settings }: DriverOptions): boolean {
+  return name === 'user' && settings.user === 'default';
 }

@@ -17,8 +17,6 @@ export type ToSharedThread =
       port: MessagePort;
       line: TimerLine | undefined;
       turns: { id: number; sides: number } | undefined;
-      /** Whether the driver stays open for the next load, because it holds the store. */
-      keepsSessions: boolean;
     }
   | { kind: 'pin'; cpus: string }
   | { kind: 'leave' }
@@ -55,7 +53,7 @@ parentPort!.on('message', (message: ToSharedThread) => {
     line,
     ownsThread: true,
     abandon: () => port.close(),
-    ...(message.keepsSessions && { kept }),
+    kept,
   };
   port.once('close', () => line?.port.close());
   if (turns === undefined) return void serveLoad(served);

@@ -15,8 +15,8 @@ export interface Slicing {
   onEvent(event: FromLoadThread | PausedMessage | { kind: 'exit' }, deliver: () => void): void;
 }
 
-/** Whose loads the threads run. `one store` is a side whose store lives in them. */
-type Users = 'all sides' | 'one side' | 'one store';
+/** Whose loads the threads run. */
+type Users = 'all sides' | 'one side';
 
 export class SharedThreads {
   /** Runs preloads and cleanups. They never share a thread with another side's slices, which would get their garbage. */
@@ -45,7 +45,6 @@ export class SharedThreads {
       port: port2,
       line,
       turns,
-      keepsSessions: this.#users === 'one store',
     };
     worker.postMessage(opening, line === undefined ? [port2] : [port2, line.port]);
     const events = new EventEmitter();

@@ -49,7 +49,13 @@ export async function checkDriver(options: CheckDriverOptions): Promise<DriverCh
     throw new RkvError(
       `--connect needs the operations get and put, and driver "${driver.name}" lacks one; add it`,
     );
-  const store = await startStore({ plan: { ...plan, faults: [] }, signal, note, mayGetFaults: false });
+  const store = await startStore({
+    plan: { ...plan, faults: [] },
+    signal,
+    note,
+    warn: note,
+    mayGetFaults: false,
+  });
   try {
     const endpoints = store?.endpoints ?? plan.endpoints;
     const settings = (await driver.resolveSettings?.(plan.driverOptions, endpoints)) ?? plan.driverOptions;

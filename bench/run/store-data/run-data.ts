@@ -7,12 +7,18 @@ import type { OverwritePause } from './overwrite-pause.js';
 import { type Restored, StoreData, type StoreDataOptions } from './store-data.js';
 import { describeWrites } from './written-keys.js';
 
+/** Says which keys one group writes, and where. */
+export interface Announcement {
+  readonly line: string;
+  /** Equal for announcements of the same writes. The line also has the store's number of keys, which changes. */
+  readonly id: string;
+}
+
 interface RunDataOptions extends Omit<StoreDataOptions, 'plan' | 'preload'> {
   plan: BenchPlan;
   /** Set in a verified run. `part` numbers the loads. */
   preloadOf?: ((plan: GroupPlan, part: number) => StoreDataOptions['preload']) | undefined;
-  /** Receives the announcement of which keys will be written. */
-  onWrites(line: string): void;
+  onWrites(announcement: Announcement): void;
   pause?: OverwritePause | undefined;
 }
 
@@ -71,21 +77,25 @@ export class RunData {
     }));
   }
 
-  /** Rejects before the first write if a store is unusable or a cleanup would be unsafe. */
-  async prepare(): Promise<void> {
+  /** Writes nothing. Rejects if a store is unusable or a cleanup would be unsafe. */
+  async announce(): Promise<void> {
     const { signal, pause, onWrites } = this.#options;
     for (const { data } of this.#parts) if (!signal.aborted) await data.claim();
-    const lines: string[] = [];
+    const announcements: Announcement[] = [];
     let needsPause = false;
     for (const { data, group, plan } of this.#parts) {
       const writes = signal.aborted ? undefined : await data.writes();
       if (writes === undefined) continue;
-      lines.push(ofGroup(writes.line, group));
+      announcements.push({ line: ofGroup(writes.line, group), id: ofGroup(writes.id, group) });
       if (pause?.isNeeded(plan, writes.mayHoldData)) needsPause = true;
     }
-    if (needsPause) await pause!.wait(lines.join('\n'), signal);
-    else for (const line of lines) onWrites(line);
-    for (const { data } of this.#parts) if (!signal.aborted) await data.fill();
+    if (needsPause) await pause!.wait(announcements.map(({ line }) => line).join('\n'), signal);
+    else for (const announcement of announcements) onWrites(announcement);
+  }
+
+  /** Runs the setup and the preloads. Call `announce` first. */
+  async fill(): Promise<void> {
+    for (const { data } of this.#parts) if (!this.#options.signal.aborted) await data.fill();
   }
 
   /** Runs the cleanups and then the teardown, however the run ended. Failures are returned rather than thrown. */

@@ -70,12 +70,14 @@ export class StoreData {
   }
 
   /** Describes the writes to a store that was there before, if there are any. Rejects if the store is unusable. */
-  async writes(): Promise<{ line: string; mayHoldData: boolean } | undefined> {
+  async writes(): Promise<{ line: string; id: string; mayHoldData: boolean } | undefined> {
     const { plan, found } = this.#options;
     if (!isExistingStore(plan, found.driver) || describeWrites(plan, '', found.driver) === undefined)
       return undefined;
     const { mayHoldData, ...contents } = await this.#inspect();
-    return { line: describeWrites(plan, describePlace(plan, contents), found.driver)!, mayHoldData };
+    const describe = (known: StoreContents): string =>
+      describeWrites(plan, describePlace(plan, known), found.driver)!;
+    return { line: describe(contents), id: describe({ place: contents.place }), mayHoldData };
   }
 
   /** Runs the setup and the preload. */

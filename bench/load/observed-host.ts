@@ -1,0 +1,24 @@
+// Wraps a host, to adjust the plans of its load threads or to listen to what they send.
+import type { FromLoadThread, LoadPlan } from './load-plan.js';
+import type { LoadHost } from './load-threads.js';
+
+interface HostObserver {
+  adjust?(plan: LoadPlan): LoadPlan;
+  onMessage?(message: FromLoadThread, plan: LoadPlan): void;
+}
+
+export function observedHost(host: LoadHost, { adjust, onMessage }: HostObserver): LoadHost {
+  const { startDelayMs, sharedBy, keepsInstance } = host;
+  return {
+    startDelayMs,
+    ...(sharedBy !== undefined && { sharedBy }),
+    ...(keepsInstance && { keepsInstance }),
+    ...(host.reports && { reports: () => host.reports!() }),
+    watch: (options) => host.watch(options),
+    openThread(plan) {
+      const thread = host.openThread(adjust?.(plan) ?? plan);
+      if (onMessage !== undefined) thread.on('message', (message) => onMessage(message, plan));
+      return thread;
+    },
+  };
+}
