@@ -1,9 +1,7 @@
 // Counts the cores that this process may really use: those in its affinity mask, limited by the CPU quota of
 // its container. Node.js 20 ignores the quota. Systems without cgroups have only the first limit.
-import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-
-type ReadText = (path: string) => string | undefined;
+import { controlGroups, type ReadText, readText } from './control-groups.js';
 
 /** May be fractional. */
 export function usableCores(): number {
@@ -35,33 +33,12 @@ interface LimitedGroup {
 }
 
 function limitedGroups(read: ReadText): LimitedGroup[] {
-  const groups: LimitedGroup[] = [];
-  for (const [, controllers, path] of (read('/proc/self/cgroup') ?? '').matchAll(
-    /^\d+:([^:\n]*):(\/.*)$/gm,
-  )) {
-    const isUnified = controllers === '';
-    if (!isUnified && !controllers!.split(',').includes('cpu')) continue;
-    const names = path!.split('/').filter((name) => name !== '');
-    // A container may see its own cgroup as the root, although the path names it as the host does.
-    for (let depth = 0; depth <= names.length; depth++) {
-      const folder = [isUnified ? '/sys/fs/cgroup' : '/sys/fs/cgroup/cpu', ...names.slice(0, depth)].join(
-        '/',
-      );
-      const [quotaUs, periodUs] = isUnified
-        ? (read(`${folder}/cpu.max`)?.split(' ') ?? [])
-        : [read(`${folder}/cpu.cfs_quota_us`), read(`${folder}/cpu.cfs_period_us`)];
-      // "max", -1 and a missing file all mean that there is no limit.
-      const limit = Number(quotaUs) / Number(periodUs);
-      if (limit > 0) groups.push({ folder, cores: limit });
-    }
-  }
-  return groups;
-}
-
-function readText(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return undefined;
-  }
+  return controlGroups('cpu', read).flatMap(({ folder, isUnified }) => {
+    const [quotaUs, periodUs] = isUnified
+      ? (read(`${folder}/cpu.max`)?.split(' ') ?? [])
+      : [read(`${folder}/cpu.cfs_quota_us`), read(`${folder}/cpu.cfs_period_us`)];
+    // "max", -1 and a missing file all mean that there is no limit.
+    const cores = Number(quotaUs) / Number(periodUs);
+    return cores > 0 ? { folder, cores } : [];
+  });
 }

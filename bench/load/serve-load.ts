@@ -104,14 +104,8 @@ export async function serveLoad(served: ServedLoad): Promise<void> {
     // An error that the last operations left unhandled arrives in the next turn of the event loop.
     if (gate === undefined) await new Promise(setImmediate);
     const facts = load!.facts();
-    post({
-      kind: 'finished',
-      end,
-      reason,
-      startLateMs,
-      ...facts,
-      ...(profiled && { stacks: profiled.stop() }),
-    });
+    const sampled = profiled && { stacks: profiled.stop() };
+    post({ kind: 'finished', end, reason, startLateMs, ...facts, ...sampled });
     if (kept !== undefined && plan.keepsSessions && facts.inProcess !== undefined) kept.keep(load!);
     else await load!.close().catch(() => {});
     clearTimeout(timeout);

@@ -14,16 +14,16 @@ import { processTree } from './process-tree.js';
 const stopMsMax = 5000;
 
 /**
- * Each input line is the complete list of what to kill, starting with the server's process group. $1 is the folder,
- * and $2 is the stop signal.
+ * Each input line is the stop signal and the complete list of what to kill, starting with the server's process group. $1 is
+ * the folder.
  */
 const guardScript = `
 trap '' HUP INT TERM
-while read -r line; do targets=$line; done
+while read -r first rest; do signal=$first; targets=$rest; done
 if [ -n "$targets" ]; then
-  kill -s "$2" -- $targets; kill -s CONT -- $targets
+  kill -s "$signal" -- $targets; kill -s CONT -- $targets
   tries=0
-  while [ "$2" != KILL ] && [ $tries -lt ${stopMsMax / 100} ] && kill -s 0 -- \${targets%% *}; do sleep 0.1; tries=$((tries + 1)); done
+  while [ "$signal" != KILL ] && [ $tries -lt ${stopMsMax / 100} ] && kill -s 0 -- \${targets%% *}; do sleep 0.1; tries=$((tries + 1)); done
   kill -s KILL -- $targets
 fi
 rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }`;
@@ -52,7 +52,7 @@ export class GuardedFolder {
   readonly path = resolve(tmpdir(), `rkv-store-${randomBytes(8).toString('hex')}`);
   /** Set if the programs run as another user. */
   readonly owner: { uid: number; gid: number } | undefined;
-  readonly #stopSignal: NodeJS.Signals;
+  #stopSignal: NodeJS.Signals;
   readonly #guard: ChildProcess;
   readonly #guardExited: Promise<unknown>;
   /**
@@ -60,6 +60,8 @@ export class GuardedFolder {
    * group, and cannot exit while it is paused.
    */
   readonly #running = new Map<GuardedProcess, readonly number[]>();
+  /** The servers that a running launcher has started outside of its own descendants. */
+  #adopted: readonly number[] = [];
   /** The offset in the log file at which the latest program's output starts. */
   #latestLogFrom = 0;
   #removed: Promise<void> | undefined;
@@ -67,7 +69,7 @@ export class GuardedFolder {
   constructor({ refusesRoot, stopSignal = 'SIGKILL' }: GuardedFolderOptions = {}) {
     this.#stopSignal = stopSignal;
     this.owner = refusesRoot && process.getuid?.() === 0 ? idsOf('nobody') : undefined;
-    this.#guard = spawn('/bin/sh', ['-c', guardScript, 'rkv-guard', this.path, stopSignal.slice(3)], {
+    this.#guard = spawn('/bin/sh', ['-c', guardScript, 'rkv-guard', this.path], {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
     });
@@ -121,6 +123,7 @@ export class GuardedFolder {
         // A wrapper script may have left children behind.
         for (const target of [-pid, ...running.get(started)!]) trySignal(target, 'SIGKILL');
         running.delete(started);
+        this.#adopted = [];
         this.#tellGuard();
         return how;
       }),
@@ -133,7 +136,7 @@ export class GuardedFolder {
         const descendants = tree?.slice(1) ?? running.get(started)!;
         running.set(started, isPause ? descendants : []);
         if (isPause) this.#tellGuard();
-        for (const target of [-pid, ...descendants]) trySignal(target, name);
+        for (const target of [-pid, ...descendants, ...this.#adoptedTrees()]) trySignal(target, name);
         this.#tellGuard();
         return tree !== undefined;
       },
@@ -142,6 +145,13 @@ export class GuardedFolder {
     this.#tellGuard();
     child.stdin?.end('\n');
     return started;
+  }
+
+  /** Changes how the running program is stopped. The `adopted` processes get its signals too, for as long as it runs. */
+  stopWith(signal: NodeJS.Signals, adopted: readonly number[] = []): void {
+    this.#stopSignal = signal;
+    this.#adopted = this.#running.size > 0 ? adopted : [];
+    this.#tellGuard();
   }
 
   /** Returns the end of what the latest program wrote. */
@@ -176,11 +186,17 @@ export class GuardedFolder {
   }
 
   async #stop(running: GuardedProcess): Promise<void> {
+    const adopted = this.#adoptedTrees();
     trySignal(-running.pid, this.#stopSignal);
     running.signal('SIGCONT');
     const timer = setTimeout(() => running.signal('SIGKILL'), stopMsMax);
     await running.exited;
     clearTimeout(timer);
+    for (const pid of adopted) trySignal(pid, 'SIGKILL');
+  }
+
+  #adoptedTrees(): number[] {
+    return this.#adopted.flatMap((pid) => processTree(pid) ?? pid);
   }
 
   get #logPath(): string {
@@ -189,7 +205,7 @@ export class GuardedFolder {
 
   #tellGuard(): void {
     const targets = [...this.#running].flatMap(([{ pid }, paused]) => [-pid, ...paused]);
-    this.#guard.stdin?.write(`${targets.join(' ')}\n`);
+    this.#guard.stdin?.write(`${[this.#stopSignal.slice(3), ...targets, ...this.#adopted].join(' ')}\n`);
   }
 }
 

@@ -37,6 +37,7 @@ export interface GroupRequest extends Pick<StoreNodeOptions, 'program' | 'args' 
   ports?(nodes: number): Promise<NodePorts[]>;
   /** Called if a process exits by itself after it was ready. */
   onLost?(node: number, report: string): void;
+  warn?(line: string): void;
 }
 
 export class NodeGroup {
@@ -72,8 +73,10 @@ export class NodeGroup {
     return (chosen ?? nodes).map(({ host, port }) => ({ host, port }));
   }
 
+  /** Returns nothing unless the processes of all nodes are known, because a part must not pass for the whole. */
   pids(): number[] {
-    return [...this.servers, ...this.#coordinators].map(({ pid }) => pid);
+    const ofNodes = [...this.servers, ...this.#coordinators].map(({ serverPids }) => serverPids);
+    return ofNodes.some((pids) => pids.length === 0) ? [] : [...new Set(ofNodes.flat())];
   }
 
   /** Returns the log of each process, with the name of the file to keep it in. */
@@ -148,6 +151,7 @@ export class NodeGroup {
             nodeOption: this.#request.nodeOption,
             listensOn: address[listens],
             prefix: [...(network?.prefixOf(index, own.refusesRoot === true) ?? []), ...prefix],
+            warn: this.#request.warn,
             onLost: (report) => onLost?.(index, report),
           }),
         );

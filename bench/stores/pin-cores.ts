@@ -2,6 +2,7 @@
 // other. It needs Linux and taskset. The hardware threads of one core are never split between the store and
 // the generator.
 import { pinProcess } from '../../platform/affinity.js';
+import { readText } from '../../platform/control-groups.js';
 import { readKernelFile } from '../../platform/cpu-times.js';
 
 /** CPU numbers in taskset's list format. */
@@ -71,7 +72,7 @@ export function allowedCores(read = readKernelFile): number[][] {
   const ofCpu = (cpu: number, file: string): string | undefined =>
     read(`/sys/devices/system/cpu/cpu${cpu}/${file}`);
   const bySiblings = new Map<string, number[]>();
-  for (const cpu of cpusOf(/^Cpus_allowed_list:\s*(\S+)/m.exec(read('/proc/self/status') ?? '')?.[1])) {
+  for (const cpu of allowedCpus('self', read)) {
     const siblings = ofCpu(cpu, 'topology/thread_siblings_list');
     if (siblings === undefined) return [];
     bySiblings.set(siblings, [...(bySiblings.get(siblings) ?? []), cpu]);
@@ -90,6 +91,10 @@ export function allowedCores(read = readKernelFile): number[][] {
   if (speeds === undefined) return cores;
   const ranked = [...cores.keys()].sort((a, b) => speeds[b]! - speeds[a]!).map((index) => cores[index]!);
   return [1, 0].flatMap((side) => ranked.filter((_, rank) => rank % 2 === side));
+}
+
+export function allowedCpus(pid: number | 'self', read = readText): number[] {
+  return cpusOf(/^Cpus_allowed_list:\s*(\S+)/m.exec(read(`/proc/${pid}/status`) ?? '')?.[1]);
 }
 
 /** Expands a list such as `0-3,8`. */

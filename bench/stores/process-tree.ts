@@ -20,7 +20,7 @@ function listsChildren(): boolean {
 }
 
 function childrenInProc(pid: number): number[] {
-  return ofThreads(pid, 'children').flatMap((text) => (text.match(/\d+/g) ?? []).map(Number));
+  return [...ofThreads(pid, 'children').values()].flatMap((text) => (text.match(/\d+/g) ?? []).map(Number));
 }
 
 function childrenByPs(): ((pid: number) => number[]) | undefined {
@@ -33,13 +33,44 @@ function childrenByPs(): ((pid: number) => number[]) | undefined {
   return (pid) => rows.filter((row) => Number(row[2]) === pid).map((row) => Number(row[1]));
 }
 
-/** Reads a file of every thread of a process from /proc. */
-export function ofThreads(pid: number, file: string): string[] {
+/** Reads a file of every thread of a process from /proc. The result maps thread IDs to texts. */
+export function ofThreads(pid: number, file: string): Map<number, string> {
   try {
-    return readdirSync(`/proc/${pid}/task`).map((thread) => readProc(`${pid}/task/${thread}/${file}`));
+    const threads = readdirSync(`/proc/${pid}/task`);
+    return new Map(threads.map((thread) => [Number(thread), readProc(`${pid}/task/${thread}/${file}`)]));
   } catch {
-    return [];
+    return new Map();
   }
+}
+
+/** Times are in hundredths of a second, regardless of the kernel's tick rate. */
+interface ProcessStat {
+  readonly parent: number;
+  /** CPU time, and that of the children that have exited. */
+  readonly ownTicks: number;
+  readonly childrenTicks: number;
+  /** When the process started, counted from the machine's start. */
+  readonly startTicks: number;
+  /** The CPU on which it last ran. */
+  readonly cpu: number;
+}
+
+/** `id` is a process ID, or `PID/task/TID`. Returns undefined if it has exited. */
+export function statOf(id: number | string): ProcessStat | undefined {
+  // The program name in parentheses can contain any character.
+  const fields = readProc(`${id}/stat`)
+    .replace(/^.*\) /s, '')
+    .split(' ')
+    .map(Number);
+  if (fields.length < 37) return undefined;
+  const sum = (at: number): number => fields[at]! + fields[at + 1]!;
+  return {
+    parent: fields[1]!,
+    ownTicks: sum(11),
+    childrenTicks: sum(13),
+    startTicks: fields[19]!,
+    cpu: fields[36]!,
+  };
 }
 
 /** `readFileSync` allocates a large buffer for each file in /proc, which soon causes full garbage collections. */

@@ -42,7 +42,7 @@ export async function startStore(options: StartOptions): Promise<StartedStore | 
 async function launchStore(
   label: string,
   launch: PlannedLaunch,
-  { plan, signal, note, nodeOption }: StartOptions,
+  { plan, signal, note, warn, nodeOption }: StartOptions,
 ): Promise<StartedStore> {
   const { program, args, cluster } = launch;
   note(cluster === undefined ? `Starting ${label} ...` : `Starting ${label} with ${cluster.nodes} nodes ...`);
@@ -68,6 +68,7 @@ async function launchStore(
       program,
       args,
       signal,
+      warn,
       network,
       nodes: cluster?.nodes,
       driverOptions: plan.driverOptions,

@@ -20,7 +20,7 @@ export interface StartedStore {
   /** Set for a cluster of `--store`. */
   topology?: StartedTopology | undefined;
   control: NodeControl;
-  /** The current ID of each process. */
+  /** The current ID of each server's topmost process. The list is empty if rkv cannot see them all. */
   pids(): number[];
   /** Returns the redacted log of each process. Omitted for the bundled cluster. */
   logs?(): { file: string; text: string }[];

@@ -10,6 +10,7 @@ import { RkvError } from '../../platform/rkv-error.js';
 import { NoEffectError, type Undo } from '../faults/fault-runner.js';
 import { nodeText } from '../faults/planned-fault.js';
 import { GuardedFolder, type GuardedProcess } from './guarded-folder.js';
+import { findServer, type ServerPlace } from './listening-processes.js';
 import { logExcerpt } from './log-excerpt.js';
 import { watchForAnswer } from './pause-check.js';
 import { storeEnvironment } from './store-environment.js';
@@ -34,6 +35,7 @@ export interface NodeRequest extends Omit<StoreNodeOptions, 'folder'> {
   signal?: AbortSignal | undefined;
   /** Called if the server exits by itself after it was ready. */
   onLost?(report: string): void;
+  warn?: ((line: string) => void) | undefined;
 }
 
 export class StoreNode {
@@ -42,7 +44,8 @@ export class StoreNode {
   readonly #folder: GuardedFolder;
   #process: GuardedProcess | undefined;
   #state: 'starting' | 'serving' | 'stopped' = 'starting';
-  #isRemoved = false;
+  #place: ServerPlace | undefined;
+  #stopped: Promise<void> | undefined;
 
   /** Creates the folder. Call `stop` however the start ends. */
   constructor(request: NodeRequest) {
@@ -71,6 +74,12 @@ export class StoreNode {
 
   get pid(): number {
     return this.#process!.pid;
+  }
+
+  /** The topmost processes that serve the port. The list is empty if rkv cannot see them. */
+  get serverPids(): readonly number[] {
+    if (this.#place?.kind === 'outside') return this.#place.pids;
+    return this.#place?.kind === 'hidden' ? [] : [this.pid];
   }
 
   /** SIGSTOP pauses the server, and SIGCONT resumes it. */
@@ -104,11 +113,33 @@ export class StoreNode {
     if (this.#process === undefined) return;
     this.signal('SIGKILL');
     await this.#process.exited;
+    if (await this.#staysOpen()) throw this.#outOfReach('still accepts connections');
+  }
+
+  async #staysOpen(): Promise<boolean> {
     const deadlineMs = performance.now() + portCloseMsMax;
     while (await this.#isListening()) {
-      if (performance.now() > deadlineMs) throw this.#outOfReach('still accepts connections');
+      if (performance.now() > deadlineMs) return true;
       await sleep(pollMs);
     }
+    return false;
+  }
+
+  /** A launcher such as `docker run` passes SIGTERM on to its server, but cannot pass on SIGKILL. */
+  #setPlace(place: ServerPlace | undefined): void {
+    if (place !== undefined) this.#place = place;
+    const signal = this.#request.definition.stopSignal ?? (place?.kind === 'inside' ? 'SIGKILL' : 'SIGTERM');
+    this.#folder.stopWith(signal, place?.kind === 'outside' && place.isNew ? place.pids : []);
+  }
+
+  #findServer(): void {
+    if (process.platform !== 'linux') return;
+    const place = findServer(this.pid, { host: this.options.host, port: this.#port });
+    this.#setPlace(place);
+    if (place.kind === 'hidden')
+      this.#request.warn?.(
+        `Warning: rkv cannot see the server that ${basename(this.options.program)} has started, so its CPU time and memory are known only if the store reports them.`,
+      );
   }
 
   #runningProcess(): GuardedProcess {
@@ -132,6 +163,7 @@ export class StoreNode {
     await this.#end();
     this.#throwIfStopped();
     this.#state = 'starting';
+    this.#setPlace(undefined);
     const server = this.#spawn([program, ...definition.args(this.options)]);
     this.#process = server;
     await this.#waitFor(program, waitMsMax, async () => {
@@ -139,6 +171,7 @@ export class StoreNode {
       await this.throwIfExited();
       return isReady;
     });
+    this.#findServer();
     this.#state = 'serving';
     void server.exited.then((how) => {
       if (this.#state === 'serving') onLost?.(this.failure(`exited with ${how}`).message);
@@ -150,11 +183,21 @@ export class StoreNode {
       throw this.failure(`exited with ${await this.#process.exited} before it was ready`);
   }
 
-  /** Stops the server and deletes its folder. */
+  /** Stops the server and deletes its folder. It can be called more than once. */
   stop(): Promise<void> {
     this.#state = 'stopped';
-    this.#isRemoved = true;
-    return this.#folder.remove();
+    this.#stopped ??= this.#remove();
+    return this.#stopped;
+  }
+
+  async #remove(): Promise<void> {
+    // A server that failed to start may have lost its port to another program.
+    const mayRemain = this.#place === undefined ? this.#process?.isRunning : this.#place.kind !== 'inside';
+    await this.#folder.remove();
+    if (!mayRemain || !(await this.#staysOpen())) return;
+    this.#request.warn?.(
+      `Warning: ${basename(this.options.program)} has exited, but its server still accepts connections on port ${this.#port}. Stop that server, and use a launcher that passes SIGTERM on, such as docker run --init --rm.`,
+    );
   }
 
   get #port(): number {
@@ -163,7 +206,7 @@ export class StoreNode {
 
   /** When one node of a cluster fails to start, the others are stopped while they are still starting. */
   #throwIfStopped(): void {
-    if (this.#isRemoved) throw new RkvError('the store has been stopped');
+    if (this.#stopped !== undefined) throw new RkvError('the store has been stopped');
   }
 
   #spawn(command: readonly string[]): GuardedProcess {

@@ -8,7 +8,14 @@ import { type Metric, metricValue, parseMetric } from '../statistics/index.js';
 import { redisCli } from '../testing/redis-cluster.js';
 import { startRkv, until, withFolder } from '../testing/run-rkv.js';
 import { examplePath, processesIn, resultsOf, withRun } from '../testing/store-runs.js';
-import { missingProgram, postgresMissing, redisMissing, startRedis } from '../testing/stores.js';
+import {
+  missingProgram,
+  mysqlMissing,
+  postgresMissing,
+  redisMissing,
+  startRedis,
+} from '../testing/stores.js';
+import { findProgram } from './find-store.js';
 
 const missing = redisMissing ?? postgresMissing ?? missingProgram('memcached', '-V');
 const metricOf = (results: Results, name: string) => metricValue(results, parseMetric(name) as Metric);
@@ -44,6 +51,22 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
     expect(metricOf(running, 'store_cpu_us_per_op')).toBeGreaterThan(0);
     expect(metricOf(running, 'store_bytes_per_key')).toBeUndefined();
   });
+
+  test('memory that a forked child shares counts once', async () => {
+    const setup = ['--setup', 'SETRANGE big 100000000 x', '--setup', 'BGSAVE', '--command', 'ping=PING'];
+    const flags = ['--store', 'redis --rdb-key-save-delay 60000000', ...setup, '--max-operations', '100'];
+    const { rssBytes } = (await withRun(flags, (run) => resultsOf(run))).store!.totals!;
+    expect(Math.abs(rssBytes! - 120e6)).toBeLessThan(25e6);
+  });
+
+  test.skipIf(mysqlMissing)(
+    'MySQL starts with flags that affect its accounts and its initialization',
+    async () => {
+      const store = 'mysqld --skip-name-resolve --lower_case_table_names=1 --innodb-buffer-pool-size=32M';
+      const flags = ['--store', store.replace('mysqld', findProgram('mysqld')!), '--max-operations', '20'];
+      expect((await withRun(flags, (run) => resultsOf(run))).total).toMatchObject({ ok: 20, failed: 0 });
+    },
+  );
 
   test('memcached is measured per window, and its totals leave out the warm-up', async () => {
     const load = [

@@ -108,7 +108,7 @@ export async function freePort(): Promise<number> {
  */
 export const redisMissing: string | undefined = missingProgram('redis-server', '--version');
 
-export interface TestRedis extends TestStore {
+export interface TestRedis extends StoreProcess {
   /** Pauses the process for `ms`, like a stall caused by the kernel or a hypervisor. */
   freeze(ms: number): void;
 }

@@ -1,7 +1,7 @@
 // Measures one pair: a fresh run of every side, with all stores up at once and their loads taking
 // turns. There may be more than two sides. Each run is an ordinary one, so it announces its
 // writes, preloads, judges itself and cleans up as usual.
-import { freemem } from 'node:os';
+import { availableBytes } from '../../../platform/available-memory.js';
 import { threadsOf } from '../../config/client-groups.js';
 import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { SlicedLoad, type Turn } from '../../load/paired/sliced-load.js';
@@ -120,7 +120,7 @@ class RunningPair {
     // The stores start one after the other, so that their preloads do not compete.
     for (const turn of sides.keys()) {
       const neededBytes = memoryFactor * Math.max(...sides.map((side) => side.startedBytes));
-      if (neededBytes > (process.availableMemory?.() ?? freemem()))
+      if (neededBytes > availableBytes())
         return { kind: 'unsuitable', reason: 'the stores do not fit in memory together' };
       const index = (turn + this.#options.index) % sides.length;
       if (!(await this.#unlessEnded(this.#start(index))) || sides[index]!.load.hasEnded)

@@ -6,10 +6,10 @@ import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../../results/schema.js';
+import { listeningProcesses } from '../../stores/listening-processes.js';
 import { rkv, runRkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
 import { freePort, redisMissing, startRedis, startStore } from '../../testing/stores.js';
 import type { Comparison } from '../compare/comparison.js';
-import { listeningProcesses } from './listening-processes.js';
 
 const testing = join(dirname(rkv), '..', 'dist', 'bench', 'testing');
 const compare = ['bench', 'compare', '--json', '--no-charts', '--strict', '--workers', '4'];

@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import { type ClientGroup, groupsOf } from '../../config/client-groups.js';
 import { mayBeInProcess } from '../../load/in-process.js';
+import { loopbackAddress } from '../../stores/listening-processes.js';
 import { isConstant } from '../../workload/schedule/index.js';
 import type { SeriesRun } from '../series/series.js';
-import { loopbackAddress } from './listening-processes.js';
 import { sliceMsMin, windowsPerRun } from './timetable.js';
 
 export interface SliceObstacle {

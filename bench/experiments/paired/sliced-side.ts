@@ -8,9 +8,10 @@ import { SlicedLoad } from '../../load/paired/sliced-load.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import { PhaseTotals } from '../../run/phase-totals.js';
 import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
-import { ServerUsage } from '../../stores/probes/process-usage.js';
+import { listeningProcesses } from '../../stores/listening-processes.js';
+import { ServerMemory } from '../../stores/probes/process-memory.js';
+import { busiestThreads, ServerUsage, type ThreadTimes } from '../../stores/probes/process-usage.js';
 import type { StartedStore } from '../../stores/started-store.js';
-import { listeningProcesses } from './listening-processes.js';
 import type { WarmStore } from './pin-pair.js';
 
 /** An ordinary run with a folder of its own, whose load ran in slices. */
@@ -20,6 +21,8 @@ export interface SlicedRun extends RunOutcome {
   readonly long: Results | undefined;
   /** The store's CPU time during the other sides' short slices, per time in its own, if rkv sees its processes. */
   readonly outsideShare: number | undefined;
+  /** The CPU time of the store's busiest thread, per time in its short slices, if rkv sees its processes. */
+  readonly threadShare?: number | undefined;
 }
 
 interface SlicedSideOptions {
@@ -46,6 +49,8 @@ export class SlicedSide {
   #store: StartedStore | undefined;
   readonly #cpuUs = { from: 0, outside: 0, short: 0, all: 0 };
   #watchedMs = 0;
+  #threadsFrom: ThreadTimes = new Map();
+  #busiestUs = 0;
 
   constructor(options: SlicedSideOptions) {
     const { plan, shared, sides } = options;
@@ -73,7 +78,7 @@ export class SlicedSide {
 
   /** The memory of a store that rkv started, or 0. */
   get startedBytes(): number {
-    return this.#store === undefined ? 0 : (this.#usage.read(this.#pids)?.rssBytes ?? 0);
+    return this.#store === undefined ? 0 : new ServerMemory().read(this.#pids);
   }
 
   /** The median service time of the warm-up, or 0 if no operation succeeded. */
@@ -89,7 +94,10 @@ export class SlicedSide {
 
   /** Reads the store's CPU time at the start of a phase, at the end of the short slices, or at the end of the run. */
   mark(edge: 'from' | 'short' | 'all'): void {
-    this.#cpuUs[edge] = this.#readCpuUs() - (edge === 'from' ? 0 : this.#cpuUs.from);
+    const { cpuUs = 0, threads = new Map() } = this.#usage.read(this.#pids) ?? {};
+    this.#cpuUs[edge] = cpuUs - (edge === 'from' ? 0 : this.#cpuUs.from);
+    if (edge === 'from') this.#threadsFrom = threads;
+    if (edge === 'short') this.#busiestUs = busiestThreads(this.#threadsFrom, threads)[0]?.cpuUs ?? 0;
   }
 
   /** Counts the store's CPU time as outside its slices, until the returned function is called. */
@@ -117,6 +125,7 @@ export class SlicedSide {
       short: short ?? results,
       long: this.#long.resultsOf(results, undefined),
       outsideShare: isSeen && short ? outside / 1000 / this.#watchedMs : undefined,
+      threadShare: isSeen && short ? this.#busiestUs / 1e6 / short.run.measuredSeconds : undefined,
     };
   }
 

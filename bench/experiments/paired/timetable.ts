@@ -3,8 +3,8 @@
 // phase consists of whole report windows.
 import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
 import { mayBeInProcess } from '../../load/in-process.js';
+import { listeningProcesses } from '../../stores/listening-processes.js';
 import type { SeriesRun } from '../series/series.js';
-import { listeningProcesses } from './listening-processes.js';
 
 /**
  * How long each side is measured in each pair, unless the user sets a duration. If rkv cannot see the stores'

@@ -1,78 +1,102 @@
-// Reads the CPU time and memory of processes and their descendants from /proc. Other systems report nothing.
-import { ofThreads, processTree, readProc } from '../process-tree.js';
+// Reads the CPU time of processes and their descendants from /proc. Other systems report nothing.
+import { ofThreads, processTree, statOf } from '../process-tree.js';
+
+/** Maps the ID of each running thread to its CPU time in microseconds. */
+export type ThreadTimes = ReadonlyMap<number, number>;
 
 export interface ProcessUsage {
-  cpuUs: number;
-  /** Resident memory. Shared memory counts once. */
-  rssBytes: number;
+  readonly cpuUs: number;
+  readonly threads: ThreadTimes;
 }
 
 /** /proc reports CPU time in hundredths of a second, regardless of the kernel's tick rate. */
 const tickUs = 10_000;
 const attemptsMax = 3;
 
-/**
- * Adds up the CPU time and memory of several servers. The CPU time of a server that has exited stays in the
- * total.
- */
+/** Adds up the CPU time of several servers. The CPU time of a server that has exited stays in the total. */
 export class ServerUsage {
   readonly #cpuUs = new Map<number, number>();
+  #clocks = new Map<number, ProcessClock>();
 
   /** Returns undefined if the system does not report process usage. */
   read(pids: readonly number[]): ProcessUsage | undefined {
-    let rssBytes = 0;
+    const clocks = new Map<number, ProcessClock>();
     for (const pid of pids) {
-      const usage = treeUsage(pid);
-      if (usage === undefined) continue;
-      this.#cpuUs.set(pid, Math.max(usage.cpuUs, this.#cpuUs.get(pid) ?? 0));
-      rssBytes += usage.rssBytes;
+      const cpuUs = this.#readTree(pid, clocks);
+      if (cpuUs !== undefined) this.#cpuUs.set(pid, Math.max(cpuUs, this.#cpuUs.get(pid) ?? 0));
     }
+    this.#clocks = clocks;
     if (this.#cpuUs.size === 0) return undefined;
-    return { cpuUs: [...this.#cpuUs.values()].reduce((sum, one) => sum + one, 0), rssBytes };
+    const threads = new Map([...clocks.values()].flatMap((clock) => [...clock.threads]));
+    return { cpuUs: sum(this.#cpuUs.values()), threads };
+  }
+
+  #readTree(root: number, clocks: Map<number, ProcessClock>): number | undefined {
+    for (let attempt = 1; ; attempt++) {
+      const before = statOf(root);
+      if (before === undefined) return undefined;
+      const times = (processTree(root) ?? [root]).map((pid) => {
+        const stat = statOf(pid);
+        if (stat === undefined) return 0;
+        const clock = this.#clocks.get(pid) ?? new ProcessClock();
+        clocks.set(pid, clock);
+        return clock.update(stat.ownTicks * tickUs, threadTimes(pid)) + stat.childrenTicks * tickUs;
+      });
+      // Retry if a child exited during the scan. Its CPU time moves to its parent, so it could be counted twice
+      // or not at all.
+      if (statOf(root)?.childrenTicks === before.childrenTicks || attempt === attemptsMax) return sum(times);
+    }
   }
 }
 
-function treeUsage(root: number): ProcessUsage | undefined {
-  for (let attempt = 1; ; attempt++) {
-    const before = timesOf(root);
-    if (before === undefined) return undefined;
-    const pids = processTree(root) ?? [root];
-    const cpuUs = pids.reduce((sum, pid) => sum + cpuUsOf(pid), 0);
-    // Retry if a child exited during the scan. Its CPU time moves to its parent, so it could be counted twice
-    // or not at all.
-    if (timesOf(root)?.childrenUs !== before.childrenUs && attempt < attemptsMax) continue;
-    const memory = pids.map(memoryOf);
-    const shared = Math.max(...memory.map(({ sharedBytes }) => sharedBytes));
-    return { cpuUs, rssBytes: memory.reduce((sum, { ownBytes }) => sum + ownBytes, shared) };
-  }
-}
+/** User and system time are each rounded down to a tick, and the threads are read a moment after them. */
+const roundingUs = 2.5 * tickUs;
 
 /**
- * Uses the larger of two readings, because both can be too low. The scheduler's per-thread times are exact
- * but omit threads that have exited, and the process's total is rounded down to a clock tick.
+ * Combines two readings of a process's CPU time. The scheduler's times of its threads are exact, but a thread's time
+ * disappears when it exits. The process's total includes that time, but is rounded. While no thread exits, the
+ * difference between them is held constant, so that the time between two readings is exact.
  */
-function cpuUsOf(pid: number): number {
-  const { ownUs = 0, childrenUs = 0 } = timesOf(pid) ?? {};
-  const threadsNs = ofThreads(pid, 'schedstat').reduce(
-    (sum, text) => sum + (Number.parseFloat(text) || 0),
-    0,
-  );
-  return Math.max(ownUs, threadsNs / 1000) + childrenUs;
+export class ProcessClock {
+  threads: ThreadTimes = new Map();
+  /** A lower bound of the CPU time of the threads that have exited. */
+  #exitedUs = 0;
+  /** The rounded total can exceed the running threads' time by at most this much, unless another thread has exited. */
+  #exitedUsMax: number | undefined;
+  /** Set once threads have come and gone between two readings. Only the rounded total can follow such a process. */
+  #hasBriefThreads = false;
+
+  /** Returns the process's CPU time in microseconds. */
+  update(roundedUs: number, threads: ThreadTimes): number {
+    const runningUs = sum(threads.values());
+    const gapUs = roundedUs - runningUs;
+    for (const [id, us] of this.threads) {
+      if (threads.has(id)) continue;
+      this.#exitedUs += us;
+      this.#exitedUsMax = undefined;
+    }
+    this.#hasBriefThreads ||= gapUs > (this.#exitedUsMax ?? gapUs);
+    if (this.#exitedUsMax === undefined || this.#hasBriefThreads)
+      this.#exitedUs = Math.max(this.#exitedUs, gapUs);
+    this.#exitedUsMax = Math.min(this.#exitedUsMax ?? Number.POSITIVE_INFINITY, gapUs + roundingUs);
+    this.threads = threads;
+    return runningUs + this.#exitedUs;
+  }
 }
 
-function timesOf(pid: number): { ownUs: number; childrenUs: number } | undefined {
-  // The program name in parentheses can contain any character.
-  const fields = readProc(`${pid}/stat`)
-    .replace(/^.*\) /s, '')
-    .split(' ');
-  if (fields.length < 15) return undefined;
-  const sumUs = (at: number): number => (Number(fields[at]) + Number(fields[at + 1])) * tickUs;
-  return { ownUs: sumUs(11), childrenUs: sumUs(13) };
+/** Returns the CPU time that each thread used between two readings, highest first. */
+export function busiestThreads(from: ThreadTimes, to: ThreadTimes): { id: number; cpuUs: number }[] {
+  return [...to]
+    .map(([id, us]) => ({ id, cpuUs: us - (from.get(id) ?? 0) }))
+    .sort((a, b) => b.cpuUs - a.cpuUs);
 }
 
-function memoryOf(pid: number): { ownBytes: number; sharedBytes: number } {
-  const status = readProc(`${pid}/status`);
-  const bytesOf = (name: RegExp): number => Number(name.exec(status)?.[1] ?? 0) * 1024;
-  const ownBytes = bytesOf(/^RssAnon:\s+(\d+)/m);
-  return { ownBytes, sharedBytes: bytesOf(/^VmRSS:\s+(\d+)/m) - ownBytes };
+export function threadTimes(pid: number): ThreadTimes {
+  // The text is empty for a thread that has just exited.
+  const texts = [...ofThreads(pid, 'schedstat')].filter(([, text]) => text !== '');
+  return new Map(texts.map(([id, text]) => [id, Number.parseFloat(text) / 1000]));
+}
+
+function sum(values: Iterable<number>): number {
+  return [...values].reduce((total, value) => total + value, 0);
 }

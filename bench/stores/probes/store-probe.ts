@@ -1,5 +1,5 @@
 // Records the store's product, settings and resource usage. CPU time and memory come from the store's process
-// if rkv started it. Everything else comes from the statistics that the store reports. The probe never fails
+// if rkv started it and can see it. Everything else comes from the statistics that the store reports. The probe never fails
 // a run, and the load never waits for it. If the store rejects the first query, no further queries are sent.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { builtInInspector } from '../../../drivers/index.js';
@@ -13,6 +13,7 @@ import { formatEndpoint } from '../../../results/text/formats.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import type { PlannedLaunch } from '../../config/plan-store.js';
 import type { DriverReference } from '../../load/find-driver.js';
+import { ServerMemory } from './process-memory.js';
 import { ServerUsage } from './process-usage.js';
 import { StoreReadings, withoutUndefined } from './store-readings.js';
 
@@ -41,6 +42,8 @@ const lateMsMin = 100;
  */
 const settleMs = 120;
 
+const unseenProblem = "rkv cannot see the server's process, so its CPU time and memory are unknown";
+
 export class StoreProbe {
   readonly #options: StoreProbeOptions;
   /** Undefined if the store cannot be asked. */
@@ -48,6 +51,7 @@ export class StoreProbe {
   #hasInspector = false;
   readonly #waitMs: number;
   readonly #usage = new ServerUsage();
+  readonly #memory = new ServerMemory();
   readonly #ofProcess = new StoreReadings();
   readonly #ofStore = new StoreReadings();
   readonly #timers: NodeJS.Timeout[] = [];
@@ -160,7 +164,8 @@ export class StoreProbe {
       command: launch && commandOf(launch),
       pinning: started?.pinning ?? null,
       totals: measured && { ...ofStore, ...measured, ...this.#sizes },
-      problem: this.#problem,
+      problem:
+        this.#problem ?? (started?.pids().length === 0 && !measured?.cpuUs ? unseenProblem : undefined),
     });
   }
 
@@ -195,10 +200,11 @@ export class StoreProbe {
   #readProcess(edge: Edge | undefined): void {
     const { started } = this.#options;
     if (this.#options.asksStore === false) return;
-    const usage = started && this.#usage.read(started.pids());
+    const pids = started?.pids() ?? [];
+    const usage = pids.length === 0 ? undefined : this.#usage.read(pids);
     if (usage === undefined) return;
     this.#hasProcess = true;
-    const rssBytes = usage.rssBytes > 0 ? usage.rssBytes : undefined;
+    const rssBytes = this.#memory.read(pids, edge === 'end') || undefined;
     this.#onSample(this.#ofProcess.add({ cpuUs: usage.cpuUs, rssBytes, atMs: this.#nowMs() }, edge));
   }
 

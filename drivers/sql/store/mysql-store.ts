@@ -1,13 +1,17 @@
 // Starts MySQL or MariaDB. The user's arguments come last, so that they override rkv's tuning.
 import { execFile } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
+import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { inHomebrew } from '../../store/homebrew.js';
+import { splitOptions } from '../../store/isolation.js';
 import type { BuiltInStore } from '../../store/store-definition.js';
 import type { StoreSupport } from '../../store/store-support.js';
 import { isolateMysql } from './isolate-mysql.js';
 import { openMysqlInspector } from './sql-inspectors.js';
+
+const fixedAtStart = /^(?:loose[-_])?(?:innodb|lower[-_]case[-_]table[-_]names)/i;
 
 const mysql: BuiltInStore = {
   name: 'MySQL',
@@ -21,12 +25,24 @@ const mysql: BuiltInStore = {
   reservedFlags: ['--datadir', '--port', '-P', '--bind-address', '--socket', '--daemonize'],
   isolate: isolateMysql,
   refusesRoot: true,
-  initialize: async ({ program, folder, args }) => {
-    // InnoDB creates its files during initialization, so it needs their sizes now.
-    const data = [...mysqlData(folder), ...args.filter((flag) => /^--innodb.*=/.test(flag))];
+  initialize: async ({ program, host, folder, args }) => {
+    // These settings are fixed when the files are created.
+    const fixed = splitOptions(args, '').filter(
+      ({ name, value }) => value !== undefined && fixedAtStart.test(name),
+    );
+    const data = [...mysqlData(folder), ...fixed.map(({ name, value }) => `--${name}=${value}`)];
     // MariaDB also installs a program named `mysqld`, so the version output is needed to tell it from MySQL.
     const { stdout } = await promisify(execFile)(program, ['--version'], { timeout: 30_000 });
-    if (!stdout.includes('MariaDB')) return [program, ...data, '--initialize-insecure'];
+    if (!stdout.includes('MariaDB')) {
+      // With --skip-name-resolve, the account root@localhost does not match a TCP connection.
+      const accounts = join(folder, 'accounts.sql');
+      await writeFile(
+        accounts,
+        `CREATE USER root@'${host}';\nGRANT ALL ON *.* TO root@'${host}' WITH GRANT OPTION;\n`,
+      );
+      await chmod(accounts, 0o644);
+      return [program, ...data, '--initialize-insecure', `--init-file=${accounts}`];
+    }
     const own = ['bin', 'scripts'].map((one) =>
       join(realpathSync(program), '../..', one, 'mariadb-install-db'),
     );

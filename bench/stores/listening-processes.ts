@@ -1,0 +1,144 @@
+// Finds the processes that serve an address, if they are on this machine and rkv may look at them. It reads /proc, so it
+// finds nothing on other systems.
+import { readdirSync, readlinkSync } from 'node:fs';
+import { isIPv4 } from 'node:net';
+import { endianness } from 'node:os';
+import { processTree, readProc, statOf } from './process-tree.js';
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+interface ListeningSocket {
+  readonly inode: string;
+  /** The kernel lists no user for a Unix socket. */
+  readonly uid?: number;
+}
+
+/** These programs only pass a connection on, so their CPU time says nothing about the store. */
+const forwarders = /^(?:docker|rootless|conmon|slirp4netns|pasta|ssh|socat|kubectl|stunnel|systemd)/;
+
+/** Returns the topmost process that listens at each endpoint, or nothing unless every endpoint has one. */
+export function listeningProcesses(endpoints: readonly Address[]): number[] {
+  const sockets = endpoints.map((one) => (isLocal(one) ? listeningSockets(one) : []));
+  if (sockets.length === 0 || sockets.some((some) => some.length === 0)) return [];
+  const owners = socketOwners(sockets.flat(), allProcesses());
+  if (!sockets.every((some) => some.some(({ inode }) => owners.has(inode)))) return [];
+  return topmostServers([...owners.values()].flat());
+}
+
+/** Where the server is that a command has started. */
+export type ServerPlace =
+  /** It is the command's process, or one of its descendants. */
+  | { readonly kind: 'inside' }
+  /** The command is a launcher. `isNew` is false for a process that was there before it, which is not rkv's to stop. */
+  | { readonly kind: 'outside'; readonly pids: readonly number[]; readonly isNew: boolean }
+  | { readonly kind: 'hidden' };
+
+/** Call this when the command with the process ID `root` accepts connections at the address. */
+export function findServer(root: number, address: Address): ServerPlace {
+  const sockets = listeningSockets(address, root);
+  if (sockets.length === 0) return { kind: 'hidden' };
+  const tree = processTree(root) ?? [];
+  const inside = [...socketOwners(sockets, tree).values()].flat();
+  if (inside.length > 0) return { kind: inside.some(isForwarder) ? 'hidden' : 'inside' };
+  const outside = [...socketOwners(sockets, allProcesses()).values()].flat();
+  if (outside.length === 0) return { kind: tree.some((pid) => mayOwn(pid, sockets)) ? 'inside' : 'hidden' };
+  const pids = topmostServers(outside);
+  const startOf = (pid: number): number => Number(statOf(pid)?.startTicks);
+  if (pids.length === 0) return { kind: 'hidden' };
+  return { kind: 'outside', pids, isNew: pids.every((pid) => startOf(pid) >= startOf(root)) };
+}
+
+export function isLocal({ host }: Address): boolean {
+  return host.startsWith('/') || loopbackAddress(host) !== undefined;
+}
+
+/** Returns the IPv4 address of a loopback host, or undefined for any other host. */
+export function loopbackAddress(host: string): string | undefined {
+  if (['localhost', '::1', '0.0.0.0'].includes(host.toLowerCase())) return '127.0.0.1';
+  return isIPv4(host) && host.startsWith('127.') ? host : undefined;
+}
+
+function topmostServers(owners: readonly number[]): number[] {
+  const pids = [...new Set(owners)];
+  // The CPU time of a process includes its descendants, so it must not be rkv or one of its ancestors.
+  const own = lineage(process.pid);
+  if (pids.some((pid) => own.includes(pid) || isForwarder(pid))) return [];
+  return pids.filter((pid) => lineage(pid).every((other) => other === pid || !pids.includes(other)));
+}
+
+function isForwarder(pid: number): boolean {
+  return forwarders.test(readProc(`${pid}/comm`));
+}
+
+/**
+ * The files of a process that has changed its user are hidden, in a container even from root. The socket's user then
+ * identifies it. That is no evidence for `sudo docker run`, where the launcher and Docker's proxy both run as root.
+ */
+function mayOwn(pid: number, sockets: readonly ListeningSocket[]): boolean {
+  const uid = Number(/^Uid:\s+(\d+)/m.exec(readProc(`${pid}/status`))?.[1]);
+  const isHidden = attempt(() => readlinkSync(`/proc/${pid}/cwd`), '') === '';
+  return isHidden && (uid !== 0 || process.getuid?.() === 0) && sockets.some((socket) => socket.uid === uid);
+}
+
+/** Looks into the network namespace of the process `pid`. */
+function listeningSockets({ host, port }: Address, pid = process.pid): ListeningSocket[] {
+  if (host.startsWith('/'))
+    return rows(`${pid}/net/unix`).flatMap((row) =>
+      row[3] === '00010000' && row[7] === host ? { inode: row[6]! } : [],
+    );
+  const accepted = [
+    [0, 0, 0, 0],
+    (loopbackAddress(host) ?? host).split('.').map(Number),
+    ...(isIPv4(host) ? [] : [[0, 0, 0, 1]]),
+  ].map((bytes) => Buffer.from(endianness() === 'LE' ? bytes.reverse() : bytes).toString('hex'));
+  return [...rows(`${pid}/net/tcp`), ...rows(`${pid}/net/tcp6`)].flatMap(
+    ([, local = '', , state, ...rest]) => {
+      const [bound = '', boundPort = ''] = local.toLowerCase().split(':');
+      const isMatch =
+        state === '0A' && Number.parseInt(boundPort, 16) === port && accepted.includes(bound.slice(-8));
+      return isMatch ? { inode: rest[5]!, uid: Number(rest[3]) } : [];
+    },
+  );
+}
+
+/** Maps the inode of each socket to those of the processes that have it open. */
+function socketOwners(sockets: readonly ListeningSocket[], pids: readonly number[]): Map<string, number[]> {
+  const inodes = new Set(sockets.map(({ inode }) => inode));
+  const owners = new Map<string, number[]>();
+  for (const pid of pids)
+    for (const fd of attempt(() => readdirSync(`/proc/${pid}/fd`), [])) {
+      const inode = /^socket:\[(\d+)\]$/.exec(attempt(() => readlinkSync(`/proc/${pid}/fd/${fd}`), ''))?.[1];
+      if (inode !== undefined && inodes.has(inode)) owners.set(inode, [...(owners.get(inode) ?? []), pid]);
+    }
+  return owners;
+}
+
+function allProcesses(): number[] {
+  return attempt(() => readdirSync('/proc'), [])
+    .map(Number)
+    .filter(Number.isInteger);
+}
+
+/** Returns the process and its ancestors. */
+function lineage(pid: number): number[] {
+  return pid > 0 ? [pid, ...lineage(statOf(pid)?.parent ?? 0)] : [];
+}
+
+function rows(file: string): string[][] {
+  return Buffer.from(readProc(file), 'latin1')
+    .toString()
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/));
+}
+
+/** A process may exit at any time, or belong to another user. */
+function attempt<T>(get: () => T, otherwise: T): T {
+  try {
+    return get();
+  } catch {
+    return otherwise;
+  }
+}

@@ -1,0 +1,42 @@
+// Reads the resident memory of processes and their descendants from /proc. Pages that a server's processes share count
+// once, whether they belong to a file, to shared memory, or to a parent and its forked child.
+import { processTree, readProc } from '../process-tree.js';
+
+/** The kernel walks a process's page tables to find shared pages, so that gets at most this share of the time. */
+const walkingShareMax = 0.005;
+
+export class ServerMemory {
+  /** The memory that the processes' own figures count more than once, as of the last walk. */
+  #forked = { pids: '', bytes: 0, validUntilMs: 0 };
+
+  /** Returns 0 if the system does not report it. Unless `isExact` is set, the shared part may be a few readings old. */
+  read(roots: readonly number[], isExact = true): number {
+    const trees = roots.map((root) => processTree(root) ?? [root]);
+    const bytes = trees.reduce((sum, tree) => sum + treeBytes(tree), 0);
+    const related = trees.filter((tree) => tree.length > 1).flat();
+    const startedMs = performance.now();
+    if (isExact || related.join() !== this.#forked.pids || startedMs > this.#forked.validUntilMs)
+      this.#forked = {
+        pids: related.join(),
+        bytes: related.reduce((sum, pid) => sum + othersShareBytes(pid), 0),
+        validUntilMs: startedMs + (performance.now() - startedMs) / walkingShareMax,
+      };
+    return Math.max(0, bytes - this.#forked.bytes);
+  }
+}
+
+function treeBytes(pids: readonly number[]): number {
+  const statuses = pids.map((pid) => readProc(`${pid}/status`));
+  const mappedBytes = Math.max(...statuses.map((text) => bytesOf(text, 'VmRSS') - bytesOf(text, 'RssAnon')));
+  return statuses.reduce((sum, text) => sum + bytesOf(text, 'RssAnon'), mappedBytes);
+}
+
+/** `Pss_Anon` divides each page among the processes that share it. Without it, shared pages count in full. */
+function othersShareBytes(pid: number): number {
+  const text = readProc(`${pid}/smaps_rollup`);
+  return text.includes('Pss_Anon') ? bytesOf(text, 'Anonymous') - bytesOf(text, 'Pss_Anon') : 0;
+}
+
+function bytesOf(text: string, name: string): number {
+  return Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0) * 1024;
+}

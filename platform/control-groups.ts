@@ -1,0 +1,31 @@
+// Finds the cgroups whose limits apply to this process. Other systems than Linux have none.
+import { readFileSync } from 'node:fs';
+
+export type ReadText = (path: string) => string | undefined;
+
+interface ControlGroup {
+  readonly folder: string;
+  /** True for cgroup v2, whose files have other names. */
+  readonly isUnified: boolean;
+}
+
+/** Returns the process's cgroup for a controller, and its ancestors. Some of the folders may not exist. */
+export function controlGroups(controller: 'cpu' | 'memory', read: ReadText): ControlGroup[] {
+  const lines = [...(read('/proc/self/cgroup') ?? '').matchAll(/^\d+:([^:\n]*):(\/.*)$/gm)];
+  return lines.flatMap(([, controllers = '', path = '']) => {
+    const isUnified = controllers === '';
+    if (!isUnified && !controllers.split(',').includes(controller)) return [];
+    const root = isUnified ? '/sys/fs/cgroup' : `/sys/fs/cgroup/${controller}`;
+    const names = [root, ...path.split('/').filter((name) => name !== '')];
+    // A container may see its own cgroup as the root, although the path names it as the host does.
+    return names.map((_, depth) => ({ folder: names.slice(0, depth + 1).join('/'), isUnified }));
+  });
+}
+
+export function readText(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return undefined;
+  }
+}
