@@ -20,6 +20,22 @@ export function temporaryErrors(...codes: readonly string[]): (code: string) => 
   return (code) => codes.includes(code) || connectionCodes.test(code);
 }
 
+/** Redis has one code for most of these errors, so only their text can tell. */
+const unsupported =
+  /unknown (sub)?(command|operation)|unsupported|not (supported|implemented)|syntax error|wrong number of arguments|NOPERM|CROSSSLOT|http_(405|501)/i;
+const denied =
+  /(permission|access|command) denied|AccessDenied|not authorized|permissions violation|http_403/i;
+
+/** Whether an error's code or message says that the store does not offer a command, at least to this user. */
+export function isUnsupported(error: string): boolean {
+  return unsupported.test(error);
+}
+
+/** Whether repeating the request would only repeat the error. Any other error may pass, as while a store restarts. */
+export function isPermanent(error: string): boolean {
+  return isUnsupported(error) || denied.test(error);
+}
+
 /** Repeats an idempotent request for a few seconds while it rejects with an error that may pass. */
 export async function withRetries<T>(
   attempt: () => Promise<T>,

@@ -98,3 +98,30 @@ test('a worse tail does not decide by default, and is pointed out', () => {
   expect(markdown).toMatch(/^\| p99 .*\+100%.* not gated \|$/m);
   expect(markdown.split('\n\n')[1]).toMatch(/^p99 of new .* use --metric p99 --metric rate$/);
 });
+
+test('equal CPU times do not pass a store that spins, unless its speed is gated too', () => {
+  const store = { label: '', product: null, version: null, settings: {}, started: true, pinning: null };
+  const results = syntheticRun(
+    {},
+    { ...generatorBound, store: { ...store, totals: { seconds: 1, cpuUs: 1e6 } } },
+  );
+  const outcomeOf = (threadShare: number, ...names: ('store_cpu_us_per_op' | 'p50')[]) => {
+    const run = { folder: '', results, short: results, long: results, outsideShare: 0, threadShare };
+    const pairs = Array.from({ length: 8 }, () => ({ runs: [run, run], sliceMs: 5, longSliceMs: 1000 }));
+    const rules = {
+      gated: names.map((name) => wholeRunMetric(name)),
+      reported: [],
+      confidence: 0.95,
+      tolerance: 0.02,
+      strict: true,
+    };
+    return judgeSlices({ labels: ['a', 'b'], pairs, seconds: 1, interrupted: false }, rules).sides[0]!
+      .metrics[0]!.outcome;
+  };
+  const cpu = 'store_cpu_us_per_op';
+  expect([outcomeOf(0.5, cpu), outcomeOf(1, cpu), outcomeOf(1, cpu, 'p50')]).toEqual([
+    'passed',
+    'inconclusive',
+    'passed',
+  ]);
+});

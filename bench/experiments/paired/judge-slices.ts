@@ -20,6 +20,7 @@ import type { Gate } from '../compare/comparison-gate.js';
 import { ungatedChecks } from '../compare/ungated-checks.js';
 import { estimateEffect, type PairedEffect } from './estimate-effect.js';
 import type { Pair } from './measure-pair.js';
+import { spinDoubt } from './spinning-store.js';
 
 export interface SliceRules extends Gate {
   readonly confidence: number;
@@ -148,7 +149,10 @@ function rowOf(
     return { ...row, outcome: 'inconclusive', reason: `${reason}, but ${excuse}`, isExcused: true };
   }
   const flaw =
-    unusable ?? biasText(found, [base.label, side.label]) ?? blocker('no worse', tolerance ?? defaultMargin);
+    unusable ??
+    biasText(found, [base.label, side.label]) ??
+    spinDoubt(measured.pairs, gated) ??
+    blocker('no worse', tolerance ?? defaultMargin);
   if (flaw !== undefined) return { ...row, outcome: 'inconclusive', reason: flaw };
   if (decision.state === 'passed')
     return { ...row, outcome: 'passed', reason: `${change} rules out a regression above ${margin}` };

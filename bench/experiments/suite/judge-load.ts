@@ -1,4 +1,5 @@
 // Judges one load from its pairs, without side effects. Errors, unequal work and flaws follow the rules of any comparison.
+import { isUnsupported } from '../../../drivers/unmeasured.js';
 import { oneLine } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import type { LoadReport, SuiteMetric } from '../../../results/suite.js';
@@ -12,6 +13,7 @@ import { chooseGate, type Subject } from '../compare/comparison-gate.js';
 import { estimateEffect, type PairedEffect, sliceValue } from '../paired/estimate-effect.js';
 import { biasText, sidesIn } from '../paired/judge-slices.js';
 import type { Pair } from '../paired/measure-pair.js';
+import { baselineSpins, spinDoubt } from '../paired/spinning-store.js';
 import { withoutBusyFlaw } from '../series/busy-client.js';
 import {
   decideMetric,
@@ -37,9 +39,6 @@ export interface Judgement extends Pick<LoadReport, 'state' | 'reason' | 'metric
   readonly isBlocking?: boolean;
 }
 
-/** Matches the ways in which stores and drivers say that they do not offer a command. */
-const lackingPattern =
-  /unknown (sub)?(command|operation)|unsupported|not (supported|implemented)|syntax error|wrong number of arguments|NOPERM|CROSSSLOT|http_(405|501)/i;
 /** A store by itself is measured this many times. */
 const singleRuns = 3;
 
@@ -66,8 +65,7 @@ export function judgeError(
   isFirst: boolean,
 ): Judgement {
   const reason = `${sides[error.side]!.label}: ${error.reason.replace(/(the command ".{30}).+" failed/, '$1…" failed').replace(/, with args beginning with.*?(\)?)$/, '$1')}`;
-  if (isFirst && error.side === 0 && lackingPattern.test(error.reason))
-    return withoutSamples('skipped', reason);
+  if (isFirst && error.side === 0 && isUnsupported(error.reason)) return withoutSamples('skipped', reason);
   return withoutSamples(error.side === sides.length - 1 ? 'broken' : 'undecided', reason);
 }
 
@@ -95,7 +93,7 @@ export function judgeSupport(load: SuiteLoad, { runs }: Pair, isFirst: boolean):
 function rejectionIn({ errors, operations, total }: Results): string | undefined {
   const error = errors.find(
     ({ operation, code, example }) =>
-      total.ok === 0 || (operations[operation]?.ok === 0 && lackingPattern.test(`${code} ${example}`)),
+      total.ok === 0 || (operations[operation]?.ok === 0 && isUnsupported(`${code} ${example}`)),
   );
   return error && (error.example.startsWith(error.code) ? error.example : `${error.code}: ${error.example}`);
 }
@@ -126,12 +124,15 @@ export function judgeLoad(load: SuiteLoad, pairs: readonly Pair[], rules: SuiteR
       count,
     );
   }
-  const hasCpu = load.metrics === undefined && gated.some(isCpu);
+  const hasCpu = load.metrics === undefined && gated.some(isCpu) && !baselineSpins(pairs);
   const judged = effects.map((effect) => ({
     effect,
     ...decideMetric({ ...effect, isBackstop: hasCpu && !isCpu(effect.metric) }, rules.tests),
   }));
   const judgement = judgeEffects(judged, [base, side], hasCpu);
+  const spin = spinDoubt(pairs, gated);
+  if (spin !== undefined && judgement.outlook.state === 'passed')
+    return { ...withoutSamples('undecided', spin, count), metrics: judgement.metrics, isBlocking: false };
   const doubt = checks.find(({ outcome }) => outcome === 'inconclusive');
   if (doubt === undefined || judgement.outlook.state !== 'passed') return judgement;
   return {

@@ -15,6 +15,8 @@ interface Behaviour extends RunShape {
   cpu?: number;
   longRate?: number;
   outside?: number;
+  /** The CPU usage of the store's busiest thread. */
+  thread?: number;
   error?: string;
   verdict?: Results['verdict'];
   /** The number of visits in which no operation ends. */
@@ -47,6 +49,7 @@ function runOf(behaviour: Behaviour, isLong: boolean, random: Xoshiro128): Slice
     short: results,
     long: isLong ? at(longRate) : undefined,
     outsideShare: outside,
+    threadShare: behaviour.thread ?? 0.5,
   };
 }
 
@@ -90,6 +93,7 @@ const flawed = (...[code, details]: Parameters<typeof flaw>): Behaviour => ({
   verdict: { kind: 'UNSTABLE', reasons: [details.problem], flaws: [flaw(code, details)] },
 });
 const saturated = flawed('generator-saturated', { problem: 'busy', advice: '', effects: slowedDown() });
+const spinning = { ...saturated, thread: 1 };
 const missing = flawed('reads-missed', {
   problem: 'no hits',
   advice: '',
@@ -104,6 +108,16 @@ test.for<[string, Behaviour, Behaviour, string, number]>([
   ['waiting with less CPU time', {}, { cpu: 0.8, rate: 900 }, 'worse', 4],
   ['a saturated generator', saturated, saturated, 'passed', 0],
   ['more CPU time behind a saturated generator', saturated, { ...saturated, cpu: 1.2 }, 'worse', 4],
+  ['a spinning store behind a saturated generator', spinning, spinning, 'undecided', 5],
+  [
+    'a store that spins on a part of a core',
+    { ...saturated, outside: 0.4 },
+    { ...saturated, outside: 0.4 },
+    'undecided',
+    5,
+  ],
+  ['a store that starts to spin', saturated, { ...spinning, cpu: 2 }, 'worse', 4],
+  ['a store that is busy with requests', { thread: 1 }, { thread: 1 }, 'passed', 0],
   ['reads that find nothing', missing, missing, 'undecided', 5],
   ['work that only long slices show', {}, { longRate: 700 }, 'undecided', 5],
   ['CPU time between the slices', {}, { outside: 0.3, cpu: 1.3 }, 'worse', 4],

@@ -1,0 +1,34 @@
+// Recognizes a store that spins while it waits, as Valkey's I/O threads do. Its CPU time per operation is only the inverse
+// of the rate, so equal CPU times say nothing about its work.
+import type { Metric } from '../../statistics/index.js';
+import type { Pair } from './measure-pair.js';
+import type { SlicedRun } from './sliced-side.js';
+
+/** A thread that is busy for this share of its side's time does not sleep between requests. */
+const busyShareMin = 0.95;
+/** A store that gets only a part of a core still spins if it uses this much between its slices, and as much as in them. */
+const outside = { shareMin: 0.25, ofInsideMin: 0.8 };
+
+/** Whether the baseline's store kept using CPU time while it had to wait for the load generator. */
+export function baselineSpins(pairs: readonly Pair[]): boolean {
+  return 2 * pairs.filter(({ runs }) => spins(runs[0]!, runs.length)).length > pairs.length;
+}
+
+/** Says why a gate that has only the store's CPU time cannot pass, or returns undefined. */
+export function spinDoubt(pairs: readonly Pair[], gated: readonly Metric[]): string | undefined {
+  const isOnlyCpu = gated.every(({ statistic }) => ['store_cpu_us_per_op', 'errors'].includes(statistic));
+  return isOnlyCpu && baselineSpins(pairs)
+    ? 'the store stays busy while it waits, so its CPU time does not show its work; add --metric rate or p50'
+    : undefined;
+}
+
+function spins({ results, short, threadShare, outsideShare = 0 }: SlicedRun, sides: number): boolean {
+  const { store, run } = threadShare === undefined ? results : short;
+  const share = (store?.totals?.cpuUs ?? 0) / 1e6 / run.measuredSeconds;
+  const insideShare = share - (sides - 1) * outsideShare;
+  if (outsideShare >= Math.max(outside.shareMin, outside.ofInsideMin * insideShare)) return true;
+  // A store that stops spinning soon after its slice looks like a saturated one, unless it is known to have waited.
+  const has = (code: string): boolean => results.verdict.flaws?.some((flaw) => flaw.code === code) === true;
+  const isPaced = Boolean(results.schedule ?? results.config.thinkTime) && !has('store-overloaded');
+  return (isPaced || has('generator-saturated')) && (threadShare ?? share) >= busyShareMin;
+}
