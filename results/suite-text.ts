@@ -50,7 +50,7 @@ export function describeSuite(report: SuiteReport): SuiteDescription {
   return {
     headline: conclusion.headline,
     sections,
-    notes: notesOf(report),
+    notes: [...(report.cautions ?? []).map((caution) => `Warning: ${caution}.`), ...notesOf(report)],
     ...(worst && { repeat: `${report.repeat} ${worst.name}` }),
   };
 }

@@ -55,6 +55,7 @@ export const suiteReportSchema = z.object({
   loads: z.array(loadReportSchema),
   /** The redacted command line that repeats one load, if its name is appended. */
   repeat: z.string(),
+  cautions: z.array(z.string()).optional(),
   conclusion: conclusionSchema,
   profiles: z.array(profileSchema).optional(),
 });

@@ -144,7 +144,8 @@ async function measure(given: CompareArguments): Promise<number> {
   const needs = new SeriesNeeds(plan.sides);
   const base = given.results ?? runFlags.results.default;
   return runSeries({ kind: 'compare', given, needs, base, name: given.name }, async (series) => {
-    const comparison = withAnswer(await measureComparison(series, plan));
+    const measured = await measureComparison(series, plan);
+    const comparison = withAnswer({ ...measured, cautions: [...series.cautions, ...measured.cautions] });
     const isComplete = comparison.conclusion.exitCode !== ExitCode.interrupted;
     const wish = isComplete ? profileWish(given) : undefined;
     // Print first, so that a full disk cannot lose results that took long to measure.

@@ -20,6 +20,7 @@ import { compilingLate, drawFindings } from '../../run/draw-charts.js';
 import { untilInterrupted } from '../../run/interruption.js';
 import { openLivePage } from '../../run/run-with-page.js';
 import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../../stores/own-network.js';
+import { samePrograms } from './same-programs.js';
 import { Series } from './series.js';
 import type { SeriesNeeds } from './series-needs.js';
 import { SubjectRecord } from './subject-record.js';
@@ -66,6 +67,9 @@ export async function runSeries(
   const subject = await SubjectRecord.open(given.resume, warn);
   await subject.checkFiles(needs.files);
   const { hasFolder, isResumable } = kinds[kind];
+  const cautions = await samePrograms(needs.programs, subject.digests);
+  // The reports of comparisons and suites have these, so that they reach a pull request.
+  if (kind === 'sweep') for (const caution of cautions) warn(`Warning: ${caution}.`);
   const folder = hasFolder ? (given.resume ?? join(base, `${kind}-${newRunId(name)}`)) : base;
   const note = given.quiet ? () => {} : printLine;
   const started = new Date();
@@ -77,7 +81,17 @@ export async function runSeries(
     end = await untilInterrupted((interrupted) => {
       const signal = page === undefined ? interrupted : AbortSignal.any([interrupted, page.stopSignal]);
       const isVerbose = given.verbose === true;
-      series = new Series({ folder, signal, subject, isResumable, isVerbose, watch: page, note, warn });
+      series = new Series({
+        folder,
+        signal,
+        subject,
+        cautions,
+        isResumable,
+        isVerbose,
+        watch: page,
+        note,
+        warn,
+      });
       return measure(series);
     });
   } finally {

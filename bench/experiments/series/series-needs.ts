@@ -9,6 +9,8 @@ export class SeriesNeeds {
   readonly notes = new Set<string>();
   /** Maps the description of each file that decides what is measured to its path. */
   readonly files = new Map<string, string>();
+  /** The paths of the stores' programs. */
+  readonly programs = new Set<string>();
   needsOwnNetwork = false;
 
   constructor(runs: Iterable<PreparedRun> = []) {
@@ -18,6 +20,8 @@ export class SeriesNeeds {
   add(run: PreparedRun): void {
     for (const note of run.notes) this.notes.add(note);
     for (const [name, path] of measuredFiles(run)) this.files.set(name, path);
+    const launch = run.plan.store?.launch;
+    if (launch !== undefined) this.programs.add(launch.command?.source ?? launch.program);
     if (!needOwnNetwork(run.plan.faults)) return;
     checkRereadable(run.plan);
     this.needsOwnNetwork = true;

@@ -29,6 +29,7 @@ interface SeriesParts {
   readonly folder: string;
   readonly signal: AbortSignal;
   readonly subject: SubjectRecord;
+  readonly cautions?: readonly string[];
   /** Whether `--resume` can continue the series, which then saves its subject. */
   readonly isResumable: boolean;
   readonly watch: RunWatch | undefined;
@@ -73,6 +74,11 @@ export class Series {
   /** Sets a deadline, which stops the run in progress in any of its phases. */
   stopIn(ms: number): void {
     setTimeout(() => this.#deadline.abort(), Math.min(ms, timerMsMax)).unref();
+  }
+
+  /** Warnings about the sides that belong in the report. */
+  get cautions(): readonly string[] {
+    return this.#parts.cautions ?? [];
   }
 
   get isInterrupted(): boolean {

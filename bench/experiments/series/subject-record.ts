@@ -36,7 +36,7 @@ export class SubjectChangedError extends RkvError {
 }
 
 export class SubjectRecord {
-  readonly #digests = new FileDigests();
+  readonly digests = new FileDigests();
   readonly #subject: Subject;
   /** What the stores reported before `--resume`. */
   readonly #earlierStores: Subject['stores'];
@@ -65,7 +65,7 @@ export class SubjectRecord {
   /** Adds the files that are new. Rejects if one has changed. */
   async checkFiles(files: ReadonlyMap<string, string>): Promise<void> {
     for (const [name, path] of files) {
-      const digest = await this.#digests.of(path);
+      const digest = await this.digests.of(path);
       this.#subject.files[name] ??= digest;
       if (this.#subject.files[name] !== digest) throw new SubjectChangedError(`${name} has changed`);
     }

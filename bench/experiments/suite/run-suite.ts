@@ -54,6 +54,7 @@ export async function runSuite(command: Command, line: CompareLine): Promise<num
     announceWrites(series, plan);
     const { found, stores } = await measure(series, plan, settings);
     const report: SuiteReport = { ...found, repeat: repeatCommand(command, given) };
+    if (series.cautions.length > 0) report.cautions = [...series.cautions];
     const wish = profileWish(given);
     if (wish !== undefined && !series.isInterrupted) {
       series.note(plainText(report.conclusion.headline));
