@@ -27,6 +27,8 @@ export async function loadUserModule(path: string, name = 'default'): Promise<un
 /** Shortens a compiler error to one line with the file, line and column. Other errors keep their message. */
 function describeFailure(error: unknown): string {
   const reason = reasonOf(error);
+  if (reason.startsWith('Module did not self-register'))
+    return `${reason.replace(/\.$/, '')}. This native addon can be loaded only once in a process, and rkv imports a module in several threads. Load the addon inside open(), and use a single load thread`;
   const [, file, line, column, problem] = /^(.+):(\d+):(\d+): ERROR: (.*)$/m.exec(reason) ?? [];
   if (problem === undefined) return reason;
   const text = problem.startsWith('Top-level await')

@@ -121,6 +121,28 @@ test('the check names the mistakes of a network driver, and leaves no key behind
   expect(data.size).toBe(0);
 });
 
+test.each(['put', 'delete'])('the check notices a %s that is not awaited', async (hasty) => {
+  const { store } = await startServer();
+  // The requests stay in order, so every read still finds what was written.
+  const driver = `${careless.replace('export default', 'const inner =')}
+    export default { ...inner, open(...given) {
+      const session = inner.open(...given);
+      let last = Promise.resolve();
+      return { close: session.close, run(operation, drawKey, drawValue) {
+        const [key, value] = [drawKey(), Buffer.from(drawValue())];
+        last = last.then(() => session.run(operation, () => key, () => value));
+        return operation === '${hasty}' ? { kind: 'ok' } : last;
+      } };
+    } };`;
+  const { checks } = (await rkv(`check --connect --store ${store} --timeout 2s`, driver)).json as {
+    checks: DriverCheck[];
+  };
+  expect(checks.find(({ name }) => name === 'waits for the reply to a write')).toMatchObject({
+    outcome: 'failed',
+    reason: expect.stringMatching(`^${hasty} returned before`),
+  });
+});
+
 test('the check names the mistakes of an in-process driver', async () => {
   const map = new Map();
   expect(

@@ -34,6 +34,7 @@ interface CheckDriverOptions extends Pick<PreparedRun, 'plan' | 'found'> {
 type Trial = [name: string, run: () => Promise<unknown>];
 
 const cutMs = 200;
+const heldMs = 300;
 const retryMs = 20;
 
 /** Rejects with an RkvError if the store does not start, or does not answer the driver's first read. */
@@ -108,7 +109,10 @@ async function runTrials(
   if (driver.forgetsAtClose !== true)
     trials.push(['shares data between sessions', () => trySecondSession(session, sessions)]);
   if (options.endpoints.length > 0)
-    trials.push(['reconnects after its connection is cut', () => tryReconnect(sessions, signal)]);
+    trials.push(
+      ['waits for the reply to a write', () => tryDelayedReplies(sessions)],
+      ['reconnects after its connection is cut', () => tryReconnect(sessions, signal)],
+    );
   const checks: DriverCheck[] = [];
   for (const trial of trials) {
     if (signal.aborted) break;
@@ -172,15 +176,60 @@ async function trySecondSession({ run }: OpenDriver, sessions: TrialSessions): P
   expectKind('get', outcome, 'ok');
 }
 
-/** The connection goes through a proxy, so that the store and its other clients are not disturbed. */
-async function tryReconnect(sessions: TrialSessions, signal: AbortSignal): Promise<string | undefined> {
-  const { endpoints, timeoutMs } = sessions.options;
-  const { host, port } = endpoints[0]!;
-  if (port === 0) return 'rkv can cut only a TCP connection whose port it knows; give an address with a port';
+/** Opens a session whose connection rkv can disturb without affecting other clients, or says why that is impossible. */
+async function throughProxy(
+  sessions: TrialSessions,
+): Promise<{ session: OpenDriver; proxy: TcpProxy } | string> {
+  const endpoint = sessions.options.endpoints[0]!;
+  const { host, port } = endpoint;
+  if (port === 0)
+    return 'rkv can disturb only a TCP connection whose port it knows; give an address with a port';
   const proxy = await TcpProxy.start({ target: { host, port }, seed: [1, 2, 3], onFailure: () => {} });
   sessions.afterClose(() => proxy.close());
-  const session = await sessions.open([movedTo(endpoints[0]!, proxy.address)]).catch(reasonOf);
-  if (typeof session === 'string') return `the driver does not work through rkv's proxy (${session})`;
+  const session = await sessions.open([movedTo(endpoint, proxy.address)]).catch(reasonOf);
+  return typeof session === 'string'
+    ? `the driver does not work through rkv's proxy (${session})`
+    : { session, proxy };
+}
+
+/** While the proxy holds the store's replies back, a write that returns early cannot have waited for its reply. */
+async function tryDelayedReplies(sessions: TrialSessions): Promise<string | undefined> {
+  const opened = await throughProxy(sessions);
+  if (typeof opened === 'string') return opened;
+  const { session, proxy } = opened;
+  const latencyMs = Math.min(heldMs, sessions.options.timeoutMs / 4);
+  const key = sessions.key('awaited');
+  // The first write of a key is preceded by a read, which must not be timed.
+  expectKind('put', await session.run('put', key, Buffer.from('x')), 'ok');
+  const bypasses = 'the new session did not use its endpoint, so rkv could not delay the replies';
+  const writes = sessions.driver.operations?.includes('delete') ? ['put', 'delete'] : ['put'];
+  for (const operation of ['get', ...writes]) {
+    const restore = proxy.disturb({ kind: 'delay', latencyMs, jitterMs: 0 });
+    const startedMs = performance.now();
+    // The read's key is new, so no cache has it. A driver's own timeout may fail an operation, which claims nothing.
+    const outcome = await session.run(
+      operation,
+      operation === 'get' ? sessions.key('unread') : key,
+      Buffer.from('y'),
+    );
+    const leftMs = startedMs + latencyMs - performance.now();
+    // The request of a driver that did not wait may not have left yet.
+    if (leftMs > 0) await sleep(leftMs);
+    if (!restore()) return bypasses;
+    if (leftMs <= 0 || !isAnswer(outcome)) continue;
+    if (operation === 'get') return bypasses;
+    throw new Error(
+      `${operation} returned before the store had replied, so its latency would be too low. Await the client's call`,
+    );
+  }
+  return undefined;
+}
+
+async function tryReconnect(sessions: TrialSessions, signal: AbortSignal): Promise<string | undefined> {
+  const { timeoutMs } = sessions.options;
+  const opened = await throughProxy(sessions);
+  if (typeof opened === 'string') return opened;
+  const { session, proxy } = opened;
   const answers = (): Promise<boolean> =>
     session.run('get', sessions.key(0)).then(isAnswer, (error: unknown) => {
       if (error instanceof NoReply) throw new Error(`${error.message}. ${driverAdvice.reconnect}`);
