@@ -2,6 +2,7 @@
 // run's into a `GroupPlan`. A command that changes the run's duration or store therefore changes every group's.
 
 import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import type { Annotation } from '../../results/schema.js';
 import { isConstant } from '../workload/schedule/index.js';
 import { deliverOperation, isConsumer } from './delivery.js';
@@ -17,6 +18,8 @@ export interface GroupRole {
   /** The workers connect and send nothing. */
   isIdle?: true;
   reconnectAfter?: number;
+  /** The group's endpoints are neither the run's, nor those of the producer that it consumes. */
+  hasOwnEndpoint?: true;
 }
 
 export interface ClientGroup {
@@ -168,7 +171,11 @@ function planOf(load: PlannedLoad, plan: BenchPlan): GroupPlan {
 }
 
 function threadRole({ settings, startMs, reconnectAfter }: PlannedLoad, run: BenchPlan): GroupRole {
+  const { endpoints, delivery } = settings;
+  const producer = isConsumer(delivery) ? run.loads.find(({ name }) => name === delivery!.from) : undefined;
+  const isInherited = endpoints === undefined || isDeepStrictEqual(endpoints, producer?.settings.endpoints);
   return {
+    ...(!isInherited && { hasOwnEndpoint: true }),
     ...(startMs !== undefined && { startMs: run.warmUpMs + startMs }),
     ...(settings.operations.length === 0 && { isIdle: true }),
     ...(reconnectAfter !== undefined && { reconnectAfter }),

@@ -88,6 +88,8 @@ export interface DriverOptions {
     /** The whole URL, if the user gave one to a custom driver. */
     readonly url?: string | undefined;
   }[];
+  /** Set if a client group chose the endpoints for itself. Its consumers must then not move to other servers. */
+  readonly isOwnEndpoint?: boolean | undefined;
   /** `shared` means one connection per load thread and endpoint, and `per-worker` one per worker. */
   readonly connections: 'shared' | 'per-worker';
   /**

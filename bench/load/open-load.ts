@@ -258,6 +258,7 @@ export function driverOptionsOf(plan: LoadPlan): DriverOptions {
     keyPrefix: plan.keyPrefix,
     concurrentWorkers,
     isBundled,
+    ...(plan.role?.hasOwnEndpoint && { isOwnEndpoint: true }),
     ...((plan.audit !== undefined || plan.verify?.scope?.isWriteOnce === true) && {
       authoritativeReads: true,
     }),

@@ -86,6 +86,41 @@ describe.skipIf(redisMissing)('Redis', () => {
     expect(deliveries![0]!.counts).toMatchObject({ ...nothingWrong, received: total.ok });
   });
 
+  test("a group's own endpoint in a cluster is used or refused", async () => {
+    const cluster = await startRedisCluster({ masters: 2 });
+    onTestFinished(() => cluster.stop());
+    const [master, ...replicas] = [cluster.masters[0]!, ...cluster.replicas].map(
+      ({ port }) => `127.0.0.1:${port}`,
+    );
+    const inCluster = (groups: object) => ({ driver: 'redis', endpoint: master, groups });
+    const feeds = (produce: string, endpoints: string[]) =>
+      inCluster({
+        feed: { produce, rate: 100, topics: 4 },
+        readers: { consume: 'feed', workers: 4, endpoints },
+      });
+    const subscriptions = async (command: string, { port }: { port: number }) =>
+      Number(
+        new RegExp(`_${command}:calls=(\\d+)`).exec(await redisCli(port, 'INFO', 'commandstats'))?.[1] ?? 0,
+      );
+    const plain = await run(feeds('pubsub', replicas.slice(1)));
+    const sharded = await run(feeds('sharded-pubsub', replicas));
+    for (const { deliveries } of [plain, sharded])
+      expect(deliveries![0]!.counts!.received).toBeGreaterThan(0);
+    expect(await subscriptions('subscribe', cluster.replicas[1]!)).toBe(4);
+    for (const node of cluster.masters) expect(await subscriptions('s?subscribe', node)).toBe(0);
+    const refusalOf = (config: object) =>
+      withConfig(config, async (words, folder) => (await callRkv(words, folder)).stderr);
+    // The topics' names are random, and so many of them are certainly not all in one shard.
+    const scattered = {
+      feed: { produce: 'sharded-pubsub', rate: 100, topics: 40 },
+      readers: { consume: 'feed', workers: 40, endpoint: replicas[0] },
+    };
+    expect(await refusalOf(inCluster(scattered))).toContain('a node in every shard');
+    expect(
+      await refusalOf(inCluster({ reads: { operations: { get: 1 }, endpoint: replicas[0] } })),
+    ).toContain('readFrom');
+  });
+
   test('a dry run announces what is consumed', async () => {
     const groups = { jobs: { produce: 'list' }, runners: { consume: 'jobs' } };
     const { stdout, stderr } = await withConfig({ endpoint, keyPrefix: 'test:', groups }, (words, folder) =>

@@ -1,6 +1,7 @@
 // The final reads of a verified run. They run in rounds. Each round opens new connections and reads only the
 // keys that are still unread, so a store that is recovering or has lost an endpoint still gets checked.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isPermanent } from '../../drivers/unmeasured.js';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { formatDurationMs } from '../../results/text/formats.js';
 import type { GroupPlan } from '../config/bench-plan.js';
@@ -64,6 +65,8 @@ export async function readBack(context: FinalReadsContext, keys: Keys): Promise<
         readsOf(plan),
       ).then((outcome) => outcome?.failure?.reason ?? outcome?.abortReason, reasonOf);
       failure = stop.aborted ? (found ?? failure) : found;
+      if (failure !== undefined && isPermanent(failure) && keys.pending().length === pending.length)
+        return `no read succeeded (${failure})`;
       if (!isWaitingForStore) waitForStore();
     }
     return undefined;

@@ -16,7 +16,7 @@ import {
   ticketMissing,
 } from '../../bench/config/driver.js';
 import { foundKeysMax } from '../key-value.js';
-import { withRetries } from '../unmeasured.js';
+import { isUnsupported, withRetries } from '../unmeasured.js';
 import { askServer, NoAnswerError, type ServerAccess } from './resp/ask-server.js';
 import { ErrorReply } from './resp/reply-value.js';
 import { isTemporaryRespError } from './resp/temporary-errors.js';
@@ -31,17 +31,19 @@ const deletesAtOnce = 128;
  */
 const passesMax = 10;
 
-const rightsHint = '--clean-up needs permission to run SCAN and UNLINK';
+const rightsHint = '--clean-up needs permission to run SCAN, and UNLINK or DEL';
 
 const scan = 0;
 const unlink = 1;
 const keyspace = 2;
+const del = 3;
 /** The numbers are indexes into `slots`: 0 is the key, 1 the cursor and 2 the pattern. */
 const commands = [
   [['SCAN'], [1], ['MATCH'], [2], ['COUNT'], [String(pageKeys)]],
   // Unlike DEL, UNLINK frees large values in the background.
   [['UNLINK'], [0]],
   [['INFO'], ['keyspace']],
+  [['DEL'], [0]],
 ];
 
 interface ScanOptions {
@@ -163,6 +165,7 @@ class CommandSender implements TicketedContext {
   /** The `cause` of each error is its code. */
   readonly #failures: Error[] = [];
   #missing = 0;
+  #deleteCommand = unlink;
   #session: TicketedSession | undefined;
 
   constructor(options: DriverOptions) {
@@ -189,14 +192,20 @@ class CommandSender implements TicketedContext {
    */
   async deleteAll(keys: readonly Buffer[]): Promise<number> {
     this.#missing = 0;
-    for (let from = 0; from < keys.length; from += deletesAtOnce) {
-      const replies = keys
-        .slice(from, from + deletesAtOnce)
-        .map((key, ticket) => this.#submit(ticket, unlink, [key]));
-      this.#session!.flush();
-      await Promise.all(replies);
-    }
+    for (let from = 0; from < keys.length; from += deletesAtOnce)
+      await this.#deleteBatch(keys.slice(from, from + deletesAtOnce));
     return keys.length - this.#missing;
+  }
+
+  /** Falls back to DEL on a server that lacks UNLINK or denies it. */
+  async #deleteBatch(keys: readonly Buffer[]): Promise<void> {
+    const replies = keys.map((key, ticket) => this.#submit(ticket, this.#deleteCommand, [key]));
+    this.#session!.flush();
+    const failure = (await Promise.allSettled(replies)).find((reply) => reply.status === 'rejected');
+    if (failure === undefined) return;
+    if (this.#deleteCommand === del || !isUnsupported(String(failure.reason))) throw failure.reason;
+    this.#deleteCommand = del;
+    await this.#deleteBatch(keys);
   }
 
   #submit(ticket: number, command: number, given: readonly (Buffer | undefined)[]): Promise<Buffer[]> {

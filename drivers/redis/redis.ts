@@ -25,6 +25,7 @@ import { followCursors } from './follow-cursors.js';
 import { openIndexedSession } from './indexed-session.js';
 import { openKeyScan, supportsScan, together } from './key-scan.js';
 import { addressMapSetting, type GroupAccess } from './resp/address-map.js';
+import { askServer } from './resp/ask-server.js';
 import { checkConnectionCommands } from './resp/connection-commands.js';
 import { isDefiniteRedisError } from './resp/error-effects.js';
 import { openRespSession, respOperations } from './resp/session.js';
@@ -87,6 +88,7 @@ async function openSession(context: TicketedContext): Promise<TicketedSession> {
   if (sentinel !== undefined) return openSentinelSession({ ...common, sentinel, readsFromReplicas });
   const cluster = await findCluster(endpoints, access);
   if (cluster !== undefined) {
+    if (readFrom === undefined) await refuseUnusedReplica(context, access);
     const session = await openClusterSession({ ...common, ...cluster, readsFromReplicas }).catch((error) => {
       // A single-master cluster behind a tunnel announces an unreachable address, but can still be used
       // as a standalone server.
@@ -106,6 +108,24 @@ async function openSession(context: TicketedContext): Promise<TicketedSession> {
     endpoints: Array.from({ length: count }, (_, i) => endpoints[i % endpoints.length]!),
     route: (ticket) => ticket % count,
   });
+}
+
+/** A cluster client sends reads to the masters, so the results of a group that only reads must not name a replica. */
+async function refuseUnusedReplica(
+  { options, operations }: TicketedContext,
+  access: GroupAccess,
+): Promise<void> {
+  const { endpoints, isOwnEndpoint, timeoutMs } = unmeasuredOptions(options);
+  if (!isOwnEndpoint || operations.some(({ kind, commands }) => kind !== 'get' || commands !== undefined))
+    return;
+  const isReplica = async (node: DriverOptions['endpoints'][number]): Promise<boolean> => {
+    const [role] = await askServer({ ...node, ...access, timeoutMs, questions: [['ROLE']] }).catch(() => []);
+    return Array.isArray(role) && String(role[0]) === 'slave';
+  };
+  if ((await Promise.all(endpoints.map(isReplica))).every(Boolean))
+    throw new Error(
+      `the group's endpoint ${placeOf(endpoints[0]!)} is a replica in a Redis Cluster, whose masters would serve the reads; set the driver option readFrom to replicas or masters`,
+    );
 }
 
 interface Masters {

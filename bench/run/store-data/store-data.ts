@@ -2,6 +2,7 @@
 // not own. It announces writes before they happen, and runs the setup, preload and teardown. `--clean-up`
 // deletes a prefix only if no key had that prefix before the run. None of this is measured.
 
+import { isPermanent } from '../../../drivers/unmeasured.js';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { oneLine } from '../../../results/format.js';
@@ -166,7 +167,7 @@ export class StoreData {
       } catch (error) {
         failedMs ??= performance.now();
         const leftMs = failedMs + deleteMsMax - performance.now();
-        if (leftMs <= 0)
+        if (leftMs <= 0 || isPermanent(reasonOf(error)))
           return { keyPrefix: prefix, deleted: this.#keys?.deleted ?? 0, problem: errorLine(error) };
         await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs)));
       }

@@ -1,6 +1,6 @@
 // The ways in which Redis delivers messages: pub/sub, sharded pub/sub, streams with a consumer group, and lists.
 import type { DeliveryMechanism, DriverOptions, Inbox } from '../../../bench/config/driver.js';
-import { unmeasuredOptions } from '../../unmeasured.js';
+import { isUnsupported, unmeasuredOptions } from '../../unmeasured.js';
 import { askServer } from '../resp/ask-server.js';
 import { commandOf } from '../resp/handshake.js';
 import { ErrorReply } from '../resp/reply-value.js';
@@ -26,6 +26,7 @@ export function redisMechanisms(
         inbox,
         timeoutMs: unmeasuredOptions(options).timeoutMs,
         servers: serversOf(options),
+        nodes: options.isOwnEndpoint ? options.endpoints : undefined,
         reading: () => reading(inbox),
       });
   const remove = async (options: DriverOptions, topics: readonly string[]): Promise<void> => {
@@ -119,7 +120,11 @@ function groupReads(inbox: Inbox): Reading {
 async function removeKey(server: TopicServer, key: string, options: DriverOptions): Promise<void> {
   const select = server.database === 0 ? [] : [['SELECT', String(server.database)]];
   const { timeoutMs } = unmeasuredOptions(options);
-  const replies = await askServer({ ...server, timeoutMs, questions: [...select, ['UNLINK', key]] });
-  const refusal = replies.find((reply) => reply instanceof ErrorReply);
+  const send = async (command: string) => {
+    const replies = await askServer({ ...server, timeoutMs, questions: [...select, [command, key]] });
+    return replies.find((reply) => reply instanceof ErrorReply);
+  };
+  let refusal = await send('UNLINK');
+  if (refusal !== undefined && isUnsupported(refusal.text)) refusal = await send('DEL');
   if (refusal !== undefined) throw new Error(refusal.text);
 }

@@ -4,6 +4,7 @@ import type { Consumer, Inbox } from '../../../bench/config/driver.js';
 import { withMachineLimit } from '../../../platform/machine-limits.js';
 import { placeOf, unreachableMessage } from '../../wire/connect-errors.js';
 import { openSocket } from '../../wire/open-socket.js';
+import type { NodeEndpoint } from '../cluster/slot-map.js';
 import { handshakeOf, isRefusal, loginHint } from '../resp/handshake.js';
 import { type Frame, RespFrameReader } from './frame-reader.js';
 import type { TopicServer, TopicServers } from './topic-servers.js';
@@ -28,6 +29,8 @@ interface RespConsumerOptions {
   readonly inbox: Inbox;
   readonly timeoutMs: number;
   readonly servers: TopicServers;
+  /** Set if the consumer must stay on these nodes of a cluster, instead of following its topic's master. */
+  readonly nodes?: readonly NodeEndpoint[] | undefined;
   reading(): Reading;
 }
 
@@ -41,12 +44,30 @@ export class RespConsumer implements Consumer {
   }
 
   async subscribe(): Promise<void> {
-    const { servers, inbox } = this.#options;
-    const { serverOf, masters } = await servers.find();
-    if (this.#isClosed) return;
-    await new Promise<void>((resolve, reject) =>
-      this.#open(serverOf(inbox.topic), masters !== undefined, resolve, reject),
+    const { servers, inbox, nodes } = this.#options;
+    const { serverOf, isCluster, masters } = await servers.find();
+    const master = serverOf(inbox.topic);
+    if (nodes === undefined || !isCluster) return this.#subscribeAt(master, masters !== undefined);
+    // Only the nodes of one shard accept a subscription to a sharded channel.
+    let refusal = '';
+    for (const turn of nodes.keys()) {
+      const { host, port } = nodes[(inbox.workerId - 1 + turn) % nodes.length]!;
+      try {
+        return await this.#subscribeAt({ ...master, host, port }, false);
+      } catch (error) {
+        refusal = (error as Error).message;
+      }
+    }
+    throw new Error(
+      refusal.includes('MOVED')
+        ? `${refusal}; give the consumers the endpoint of a node in every shard`
+        : refusal,
     );
+  }
+
+  async #subscribeAt(server: TopicServer, canFailOver: boolean): Promise<void> {
+    if (this.#isClosed) return;
+    await new Promise<void>((resolve, reject) => this.#open(server, canFailOver, resolve, reject));
   }
 
   close(): void {

@@ -22,6 +22,7 @@ export interface Layout {
   serverOf(topic: string): TopicServer;
   /** The addresses of all masters, or undefined for a standalone server, which nothing replaces. */
   readonly masters?: readonly string[];
+  readonly isCluster?: true;
 }
 
 /** The consumers of a thread share one of these, and with it their lookups. */
@@ -75,6 +76,7 @@ export class TopicServers {
     const { shards, from } = cluster;
     this.#nodes = [from, ...shards.flatMap(({ master, replicas }) => [master, ...replicas])];
     return {
+      isCluster: true,
       masters: shards.map(({ master }) => placeOf(master)),
       serverOf(topic) {
         const slot = slotOfText(topic);
