@@ -70,3 +70,12 @@ export function readKernelFile(path: string): string | undefined {
     return undefined;
   }
 }
+
+/**
+ * Returns a counter of the time in which the cores were neither idle nor stolen. Only differences mean anything. The
+ * kernel measures idle time exactly, whereas it samples the time of programs at each tick, and can miss most of a paced load.
+ */
+export function notIdleMs(nowMs: number, text = readKernelFile('/proc/stat') ?? ''): number {
+  const { totalMs = 0, busyMs = 0 } = parseCpuTimes(text) ?? {};
+  return (text.match(/^cpu\d/gm)?.length ?? 0) * nowMs - (totalMs - busyMs);
+}

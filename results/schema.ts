@@ -139,6 +139,11 @@ const machineLoadSchema = z.object({
    * 40% faster.
    */
   speedChange: z.number(),
+  /**
+   * The periods in which a watched core ran neither rkv nor the store, counted by length, longest first. Omitted if the
+   * cores were not watched.
+   */
+  stalls: z.array(z.object({ ms: z.number(), count: z.number().int() })).optional(),
 });
 export type MachineLoad = z.infer<typeof machineLoadSchema>;
 
@@ -487,6 +492,9 @@ const storeTotalsSchema = z.object({
   receivedBytes: z.number().optional(),
   sentBytes: z.number().optional(),
   evictions: z.number().optional(),
+  /** The lookups that found their key and those that did not, including those of other clients. */
+  hits: z.number().optional(),
+  misses: z.number().optional(),
   /** The number of keys at the end. */
   keys: z.number().optional(),
   /** The size of the data at the end, as reported by the store. */
@@ -521,6 +529,8 @@ const storeSchema = z.object({
   /** The CPUs that the store and the load generator were restricted to, or null if they were not pinned. */
   pinning: z.object({ store: z.string(), generator: z.string() }).nullable(),
   totals: storeTotalsSchema.optional(),
+  /** The reads whose replies cannot show a miss, and the share of them that missed by the store's own count. */
+  unseenMisses: z.object({ operations: z.array(z.string()), share: z.number() }).optional(),
   /** Why the store's own statistics are missing or incomplete. */
   problem: z.string().optional(),
 });

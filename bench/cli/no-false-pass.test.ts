@@ -128,6 +128,17 @@ const rows: Row[] = [
     p99: 'good',
     exception: 'noise',
   },
+  {
+    code: 'machine-stalled',
+    input: {
+      schedule,
+      responseTimeMs: latencies(80),
+      machineLoad: { ...good.machineLoad!, stalls: [{ ms: 100, count: 5 }] },
+    },
+    rate: 'both',
+    p99: 'good',
+    exception: 'noise',
+  },
   { code: 'generator-saturated', input: { busyShare: 1 }, rate: 'good', p99: 'good' },
   { code: 'generator-late', input: { schedule, scheduleLagMs: latencies(3) }, rate: 'both', p99: 'good' },
   { code: 'rate-not-reached', input: { schedule: { ...short, limitedShare: 0 } }, rate: 'good', p99: 'good' },

@@ -30,6 +30,7 @@ export const flawKinds = {
   'too-short': { cause: 'run' },
   'too-few-samples': { cause: 'run' },
   'machine-starved': { cause: 'machine' },
+  'machine-stalled': { cause: 'machine' },
   'generator-saturated': { cause: 'generator' },
   'generator-paused': { cause: 'generator' },
   'generator-late': { cause: 'generator' },

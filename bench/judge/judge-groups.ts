@@ -71,6 +71,7 @@ function withoutLoad(run: VerdictInput): VerdictInput {
     isRunning: true,
     operations: {},
     schedule: null,
+    responseTimeMs: null,
     silences: [],
     busyShare: 0,
     scheduleLagMs: null,

@@ -146,13 +146,25 @@ function silenceFlaws({ silences, plannedSeconds, measuredSeconds, schedule }: V
 /**
  * Misses and hits have different latencies, so an operation that nearly always misses is not representative.
  */
-export function missFlaws({ operations, load }: Pick<VerdictInput, 'operations' | 'load'>): Flaw[] {
-  const missed = Object.entries(operations).filter(
-    ([, { ok, missing }]) => ok > 0 && missing > missingShareMax * ok,
-  );
-  return missed.map(([name, { ok, missing }]) =>
-    flaw('reads-missed', {
+export function missFlaws({
+  operations,
+  load,
+  unseenMisses,
+}: Pick<VerdictInput, 'operations' | 'load' | 'unseenMisses'>): Flaw[] {
+  const seen = Object.entries(operations)
+    .filter(([, { ok, missing }]) => ok > 0 && missing > missingShareMax * ok)
+    .map(([name, { ok, missing }]) => ({
+      name,
       problem: `${missing === ok ? 'all' : 'nearly all'} ${formatCount(ok)} reads of ${name} found nothing`,
+    }));
+  const { operations: blind = [], share = 0 } = unseenMisses ?? {};
+  const unseen = (share > missingShareMax ? blind : []).map((name) => ({
+    name,
+    problem: `by the store's count, the reads of ${name} found nothing`,
+  }));
+  return [...seen, ...unseen].map(({ name, problem }) =>
+    flaw('reads-missed', {
+      problem,
       advice: missAdvice(name, load),
       operation: name,
       effects: [effect(performance, 'unknown')],

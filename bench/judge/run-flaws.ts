@@ -17,6 +17,7 @@ import {
 } from '../statistics/metric.js';
 import { effect, type FlawCode, flaw, latencies, performance, slowedDown } from './flaw.js';
 import { busyFlaws } from './judge-generator.js';
+import { stallFlaw } from './judge-stalls.js';
 import {
   endedEarly,
   endFlaws,
@@ -31,13 +32,35 @@ import type { Limits } from './limits.js';
 /** Returns the run's flaws, most serious first. With a metric, it adds the flaws of that metric's samples. */
 export function flawsOf(results: Results, limits: Limits, metric?: Metric): Flaw[] {
   const flaws = [
-    ...(results.verdict.flaws ?? reconstructedFlaws(results)),
+    ...withStallsOf(metric, results, results.verdict.flaws ?? reconstructedFlaws(results)),
     ...errorFlaws(results, limits, scopeOf(results, metric?.operation ?? null)),
     ...(metric === undefined ? [] : sampleFlaws(results, limits, metric)),
   ];
   const hitRatio = Number(metricValue(results, wholeRunMetric('hit_ratio')));
   const allowsMisses = limits.allowsMissingOperation && !metric?.operation && hitRatio >= 1 - missingShareMax;
   return flaws.filter((one) => !limits.ignores?.(one) && !(allowsMisses && one.code === 'reads-missed'));
+}
+
+/** Stalls that explain p99 may be too rare to reach p50, and the reverse for `max`, so each latency is judged by itself. */
+function withStallsOf(metric: Metric | undefined, results: Results, flaws: readonly Flaw[]): readonly Flaw[] {
+  const stalls = results.machineLoad?.stalls;
+  if (stalls === undefined || metric === undefined || !isLatency(metric.statistic)) return flaws;
+  const others = flaws.filter(({ code }) => code !== 'machine-stalled');
+  const scope = scopeOf(results, metric.operation);
+  const group = results.groups?.find(({ name }) => scope !== null && isPartOf(scope, name));
+  const config = results.config.groups?.[group?.name ?? ''] ?? results.config;
+  const [own, ms] = [statisticsOf(results, metric.operation), metricValue(results, metric)];
+  const latencies = metric.time === 'service' ? own?.serviceTimeMs : own?.responseTimeMs;
+  if (latencies == null || typeof ms !== 'number' || metric.statistic === 'min') return others;
+  const load = {
+    stalls,
+    seconds: (group ?? results.run).measuredSeconds,
+    workers: config.concurrentWorkers,
+    isOpen: (group ? [group] : (results.groups ?? [results])).some(({ schedule }) => schedule != null),
+    latencies: { ...latencies, count: (group ?? results).total.ok },
+  };
+  const share = metric.statistic === 'max' ? 1 : percentileShare(metric.statistic);
+  return others.concat(stallFlaw(load, { name: metric.name, share, ms }) ?? []);
 }
 
 /** Recovers the flaws of a run from before they were recorded. */

@@ -10,6 +10,7 @@ import type {
   RunEnd,
   ScheduleOutcome,
   SteadyState,
+  StoreReport,
   Verification,
 } from '../../results/schema.js';
 import type { Silence } from '../statistics/index.js';
@@ -25,6 +26,7 @@ export interface VerdictInput {
     operations: readonly { name: string; command?: unknown; keyGenerator?: unknown }[];
     preload?: unknown;
   };
+  unseenMisses?: StoreReport['unseenMisses'];
   errors: readonly ErrorCount[];
   end: RunEnd;
   /** True while the run is in progress. A run that is still in progress is not flagged as too short. */

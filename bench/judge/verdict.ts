@@ -5,6 +5,7 @@ import type { Verdict } from '../../results/schema.js';
 import { generatorFlaws, limitFlaws } from './judge-generator.js';
 import { disturbedFlaws, tooSmallFlaws, trendFlaws } from './judge-measurement.js';
 import { pauseFlaws } from './judge-pauses.js';
+import { stallFlaws } from './judge-stalls.js';
 import { failingFlaws, invalidFlaws, lostFlaws, missFlaws } from './judge-store.js';
 import { otherMachine, sentences, type VerdictInput } from './verdict-input.js';
 
@@ -20,7 +21,7 @@ export function verdictOf(input: VerdictInput): Verdict {
   }
   const limits = limitFlaws(input);
   const lost = [...lostFlaws(input), ...limits.filter(({ cause }) => cause === 'store')];
-  const disturbed = disturbedFlaws(input);
+  const disturbed = [...disturbedFlaws(input), ...stallFlaws(input)];
   const paused = pauseFlaws(input);
   const flaws = [
     ...lost,

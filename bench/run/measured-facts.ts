@@ -16,6 +16,7 @@ import { endsOfAll } from '../load/load-plan.js';
 import type { ThreadEnd } from '../load/load-threads.js';
 import type { ResourceTotals } from '../load/resource-probe.js';
 import { latencyStatistics, steadyStateOf } from '../statistics/index.js';
+import { countStalls, type Stall } from '../stores/probes/machine-stalls.js';
 import { capacities, type MachineReading, machineLoad } from '../stores/probes/machine-watch.js';
 import type { LoadTally } from './load-tally.js';
 import type { RunCollector } from './run-collector.js';
@@ -28,6 +29,8 @@ export interface ResultsInput {
   hash: string;
   isInterrupted: boolean;
   strict: boolean;
+  /** Set if the run is too short for the store's counters to match its own. */
+  isBrief?: boolean | undefined;
   /** The store's description in the report. */
   description: string;
   store: Results['store'];
@@ -40,6 +43,8 @@ export interface ResultsInput {
   resources: ResourceTotals;
   /** Readings of this machine, oldest first. */
   machine: readonly MachineReading[];
+  /** Undefined if the machine was not watched for them. */
+  stalls?: readonly Stall[] | undefined;
   /** Set only when agents generated the load. */
   agents: AgentReport[] | undefined;
   /** Set only when several loads took turns in slices. */
@@ -53,7 +58,7 @@ export interface ResultsInput {
 /** The data that is available while a run is in progress. */
 export type RunSoFar = Pick<
   ResultsInput,
-  'plan' | 'collector' | 'machine' | 'serversLost' | 'faultOutcomes' | 'topology'
+  'plan' | 'collector' | 'machine' | 'stalls' | 'serversLost' | 'faultOutcomes' | 'topology'
 > & {
   /** A guess, until the threads have ended. */
   isInProcess?: boolean;
@@ -77,8 +82,10 @@ export type MeasuredFacts = Pick<Results, 'total' | 'operations' | 'errors'> & {
   steadyState: SteadyState;
 };
 
-export function measuredFacts({ plan, collector, machine }: Load, unstarted = 0): MeasuredFacts {
+export function measuredFacts({ plan, collector, machine, stalls }: Load, unstarted = 0): MeasuredFacts {
   const { totals, series, measuredMs, endMs } = collector;
+  const load = machineLoad(machine, plan.warmUpMs, endMs);
+  const phase = { fromMs: plan.warmUpMs, toMs: plan.warmUpMs + measuredMs };
   return {
     ...totals.statistics({
       measuredSeconds: measuredMs / 1000,
@@ -92,7 +99,7 @@ export function measuredFacts({ plan, collector, machine }: Load, unstarted = 0)
       // If rkv did not start the store, its CPU time cannot be told apart from that of other programs.
       machine: capacities(machine, { fromMs: plan.warmUpMs, countsOthers: startsStore(plan) }),
     }),
-    machineLoad: machineLoad(machine, plan.warmUpMs, endMs),
+    machineLoad: load && { ...load, ...(stalls && { stalls: countStalls(stalls, phase) }) },
     errors: totals.errors.map((error) => ({ ...error, example: redactText(error.example) })),
   };
 }

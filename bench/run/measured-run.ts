@@ -27,6 +27,7 @@ import { LiveSinks, type Sink } from '../report/sinks/index.js';
 import type { LiveView } from '../report/terminal/live-view.js';
 import { type MachineReading, MachineWatch } from '../stores/probes/machine-watch.js';
 import { ServerMetricsProbe } from '../stores/probes/server-metrics-probe.js';
+import type { StallWatch } from '../stores/probes/stall-watch.js';
 import type { StoreProbe } from '../stores/probes/store-probe.js';
 import type { StartedStore } from '../stores/started-store.js';
 import { RunCollector } from './run-collector.js';
@@ -37,6 +38,7 @@ import type { RunProfiler } from './run-profiler.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import type { RunSessions } from './run-sessions.js';
 import type { RunVerification } from './run-verification.js';
+import { watchStalls } from './watch-stalls.js';
 
 /** The machine is sampled once per report interval, clamped to this range. */
 const machineMsMin = 250;
@@ -97,6 +99,7 @@ interface RunParts {
   collector: RunCollector;
   probe: LoadProbe;
   machine: MachineWatch;
+  stallWatch: StallWatch | undefined;
   servers: ServerMetricsProbe;
   faults: RunFaults;
 }
@@ -177,6 +180,8 @@ export class MeasuredRun {
       serversCpuMs: () => (host.sharedBy === undefined ? storeProbe.serversCpuMs() : null),
       onSample,
     });
+    const stallWatch = watchStalls(plan, host, this.#options.store);
+    parts.stallWatch = stallWatch;
     const slow = setTimeout(() => note(`Waiting for the driver ${plan.driver} to open ...`), slowOpenMs);
     if (!(await openInTime(this.#threads, signal).finally(() => clearTimeout(slow)))) return undefined;
     const files = this.#options.isBrief ? noFiles : await RunFiles.create(plan);
@@ -185,7 +190,7 @@ export class MeasuredRun {
     parts.sinks = sinks;
     const faults = new RunFaults(this.#options, files.folder);
     await this.#verification?.startWriting(this.#options);
-    if (!signal.aborted) await Promise.all([storeProbe.open(), faults.open(signal)]);
+    if (!signal.aborted) await Promise.all([storeProbe.open(), faults.open(signal), stallWatch?.ready]);
     if (signal.aborted) return undefined;
     return Object.assign(parts, {
       versions,
@@ -194,12 +199,21 @@ export class MeasuredRun {
       collector: new RunCollector(plan, files, sinks, watch),
       probe: host.watch({ intervalMs, onSample }),
       machine,
+      stallWatch,
       servers: new ServerMetricsProbe({ urls: plan.serverMetrics, intervalMs, onSample, note }),
       faults,
     });
   }
 
-  async #measure({ files, collector, probe, machine, servers, faults }: RunParts): Promise<Measured> {
+  async #measure({
+    files,
+    collector,
+    probe,
+    machine,
+    stallWatch,
+    servers,
+    faults,
+  }: RunParts): Promise<Measured> {
     const { plan, host, signal, note, live, watch, store, storeProbe } = this.#options;
     note(`${describeLoad(plan)} on ${this.#description}, seed ${plan.randomSeed.join(',')}`);
     const ring = await followRing(plan, live);
@@ -212,6 +226,7 @@ export class MeasuredRun {
     this.#verification?.begin(startedMs - performance.now());
     probe.start(startedMs);
     if (!this.#options.isBrief) machine.start(startedMs);
+    stallWatch?.start(startedMs);
     servers.start(startedMs);
     storeProbe.start(startedMs, (measurements) => files.measurements(measurements));
     files.begin(startedAtMs);
@@ -231,6 +246,7 @@ export class MeasuredRun {
     collector.flush();
     live?.end();
     const readings = machine.stop();
+    stallWatch?.stop();
     // Stop the probe even if a thread died, or its timers would keep the process alive.
     const resources = await probe.stop();
     // Undo the faults first, because a paused store cannot answer the last query.
@@ -243,11 +259,12 @@ export class MeasuredRun {
 
   #verdictSoFar(): Verdict | null {
     const { plan, store } = this.#options;
-    const { collector, machine, faults } = this.#parts as RunParts;
+    const { collector, machine, stallWatch, faults } = this.#parts as RunParts;
     return verdictSoFar({
       plan,
       collector,
       machine: machine.readings,
+      stalls: stallWatch?.stalls,
       serversLost: store?.lost ?? [],
       faultOutcomes: faults.outcomes,
       isInProcess: mayBeInProcess(plan, this.#options.found.driver),
@@ -289,11 +306,13 @@ export class MeasuredRun {
     const agents = host.reports?.();
     const found = resultsOf({
       ...measured,
+      stalls: this.#parts.stallWatch?.stalls,
       versions,
       id: files.id,
       plan,
       hash,
       strict: this.#options.strict === true,
+      isBrief: this.#options.isBrief,
       isInterrupted: signal.aborted && collector.endMs < plannedMs(plan),
       description: this.#description,
       store: storeProbe.report(versions.rkv),
@@ -330,9 +349,10 @@ export class MeasuredRun {
   }
 
   async #close(): Promise<void> {
-    const { machine, servers, sinks, faults, files } = this.#parts;
+    const { machine, stallWatch, servers, sinks, faults, files } = this.#parts;
     this.#options.signal.removeEventListener('abort', this.#stop);
     machine?.stop();
+    stallWatch?.stop();
     servers?.stop();
     await this.#options.storeProbe.close();
     await sinks?.end(undefined);

@@ -23,6 +23,7 @@ import {
   threadHealth,
 } from './measured-facts.js';
 import { judge, verdictInput } from './run-verdict.js';
+import { withUnseenMisses } from './unseen-misses.js';
 
 export function resultsOf(input: ResultsInput): Results {
   const { plan, description, collector, verification, recorded } = input;
@@ -31,6 +32,9 @@ export function resultsOf(input: ResultsInput): Results {
   const { groups, ...measured } = factsWithGroups(input, run.end === 'completed');
   const faults = reportsOfFaults(input);
   const generator = generatorFacts(input);
+  const store = input.isBrief
+    ? input.store
+    : input.store && withUnseenMisses(input.store, plan, measured.operations);
   const isSteady =
     measured.steadyState.notTested === null && faults.length === 0 && input.slicedSides === undefined;
   const { opsPerSecond } = measured.total;
@@ -42,12 +46,16 @@ export function resultsOf(input: ResultsInput): Results {
     run,
     config: { ...configOf(plan), workloadHash: input.hash, ...(input.strict && { strict: true }) },
     target: { description, endpoints: plan.endpoints.map(formatEndpoint) },
-    ...(input.store && { store: input.store }),
+    ...(store && { store }),
     ...(input.topology && { topology: input.topology }),
     versions: input.versions,
     machine: machineFacts(),
     verdict: judge(
-      { ...verdictInput({ ...measured, generator, faults }, input), end: run.end },
+      {
+        ...verdictInput({ ...measured, generator, faults }, input),
+        end: run.end,
+        unseenMisses: store?.unseenMisses,
+      },
       groups,
       input,
     ),

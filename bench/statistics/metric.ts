@@ -249,7 +249,7 @@ const readNames = /^(get|get_own_puts|get_or_put|read|getex|getdel|hget|gets|gat
  * Returns the share of successful reads that found a value. For the whole run, only operations that are known
  * to be reads count. A custom command or a sequence of steps also counts if `only` names it.
  */
-function hitRatio({ config, operations, groups }: Results, only: string | null): number | undefined {
+function hitRatio({ config, operations, groups, store }: Results, only: string | null): number | undefined {
   let [reads, misses] = [0, 0];
   for (const { name, operation = name, command, steps, outcomes } of config.operations) {
     const isInGroup = groups?.some((group) => group.name === only && group.operations.includes(name));
@@ -264,8 +264,12 @@ function hitRatio({ config, operations, groups }: Results, only: string | null):
     if (!isRead && !(isCustom && only === name)) continue;
     // If the configuration counts misses as another outcome, the results cannot distinguish misses from hits.
     if ((outcomes?.missing ?? config.outcomes?.missing ?? 'missing') !== 'missing') return undefined;
-    reads += operations[name]?.ok ?? 0;
-    misses += operations[name]?.missing ?? 0;
+    const { ok = 0, missing = 0 } = operations[name] ?? {};
+    const unseen = store?.unseenMisses?.operations.includes(name) ? store.unseenMisses : undefined;
+    // The store does not say which of several operations missed.
+    if (unseen !== undefined && unseen.operations.length > 1 && unseen.share < 1) return undefined;
+    reads += ok;
+    misses += unseen === undefined ? missing : unseen.share * ok;
   }
   return ratioOf(reads - misses, reads);
 }

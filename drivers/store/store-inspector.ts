@@ -56,7 +56,17 @@ export function sizeText(bytes: number | undefined): string | undefined {
   return bytes === 0 ? 'none' : `${Number((bytes / 2 ** 20).toFixed(1))} MiB`;
 }
 
-const summed = ['cpuUs', 'receivedBytes', 'sentBytes', 'evictions', 'keys', 'dataBytes', 'rssBytes'] as const;
+const summed = [
+  'cpuUs',
+  'receivedBytes',
+  'sentBytes',
+  'evictions',
+  'hits',
+  'misses',
+  'keys',
+  'dataBytes',
+  'rssBytes',
+] as const;
 
 /**
  * Opens an inspector for each server, and adds up their readings. `describe` queries only the first server.

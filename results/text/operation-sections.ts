@@ -158,12 +158,20 @@ export function percentileText(times: LatencyStatistics, field: Percentile): str
  * A miss and a hit cost the store different amounts of work. The table has the counts, so the brief report adds
  * a note only if that is its one piece of advice.
  */
-function missNotes({ operations, verdict, config }: Results): Note[] {
-  return Object.entries(operations)
-    .filter(([, { ok, missing }]) => missing > missShareMax * ok)
-    .filter(([name]) => !verdict.reasons.some((reason) => reason.includes(`reads of ${name} found nothing`)))
-    .map(([name, { ok, missing }], index) => ({
-      note: `${percent(missing / ok)} of the reads of ${name} found nothing. ${missAdvice(name, config)}`,
+function missNotes({ operations, verdict, config, store }: Results): Note[] {
+  const { operations: blind = [], share: blindShare = 0 } = store?.unseenMisses ?? {};
+  const shares = Object.entries(operations).map(([name, { ok, missing }]) => ({
+    names: [name],
+    share: missing / ok,
+    by: '',
+  }));
+  return [...shares, { names: blind, share: blindShare, by: ", by the store's count" }]
+    .filter(({ share }) => share > missShareMax)
+    .filter(
+      ({ names }) => !verdict.reasons.some((reason) => reason.includes(`reads of ${names[0]} found nothing`)),
+    )
+    .map(({ names, share, by }, index) => ({
+      note: `${percent(share)} of the reads of ${names.join(' and ')} found nothing${by}. ${missAdvice(names[0]!, config)}`,
       isWarning: true,
       isDetail: index > 0 || verdict.reasons.length > 0,
     }));

@@ -9,7 +9,7 @@ export interface TimedReading extends StoreReading {
   atMs: number;
 }
 
-const counters = ['cpuUs', 'receivedBytes', 'sentBytes', 'evictions'] as const;
+const counters = ['cpuUs', 'receivedBytes', 'sentBytes', 'evictions', 'hits', 'misses'] as const;
 type Counter = (typeof counters)[number];
 
 /**

@@ -29,6 +29,7 @@ import {
   simulationSpeed,
 } from './server-figures.js';
 import { sqlFigures } from './sql-figures.js';
+import { stallWatch } from './stall-watch-figure.js';
 
 export const figures: readonly Figure[] = [
   nullDriver,
@@ -53,6 +54,7 @@ export const figures: readonly Figure[] = [
   memoryRestarts,
   ...scheduleFigures,
   ...latencyFloorFigures,
+  stallWatch,
   ...openLoopFigures,
   ...groupFigures,
   simulationSpeed,

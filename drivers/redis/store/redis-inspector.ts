@@ -127,6 +127,8 @@ function readingOf(info: Info, own: { receivedBytes: number; sentBytes: number }
     receivedBytes: sumOf(info.get('total_net_input_bytes'), -own.receivedBytes),
     sentBytes: sumOf(info.get('total_net_output_bytes'), -own.sentBytes),
     evictions: sumOf(info.get('evicted_keys')),
+    hits: sumOf(info.get('keyspace_hits')),
+    misses: sumOf(info.get('keyspace_misses')),
     keys: isInMemory ? sumOf(0, ...databases.map(([, text]) => /keys=(\d+)/.exec(text)?.[1])) : undefined,
     dataBytes: isInMemory ? sumOf(info.get('used_memory')) : undefined,
     dataIn: 'memory',

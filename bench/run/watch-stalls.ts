@@ -1,0 +1,30 @@
+// Decides whether a run watches the machine for stalls, and which processes are the store's.
+import type { BenchPlan } from '../config/bench-plan.js';
+import { groupPlans } from '../config/client-groups.js';
+import { plannedMs } from '../load/load-plan.js';
+import type { LoadHost } from '../load/load-threads.js';
+import { isLocal, listeningProcesses } from '../stores/listening-processes.js';
+import { StallWatch } from '../stores/probes/stall-watch.js';
+import type { StartedStore } from '../stores/started-store.js';
+
+/** A smaller run is too short to be VALID, and would spend much of its time starting the threads. */
+const runMin = { ms: 2000, operations: 1000 };
+
+/** Sides that take turns in slices share the machine's stalls, and agents generate their load elsewhere. */
+export function watchStalls(
+  plan: BenchPlan,
+  host: LoadHost,
+  store: StartedStore | undefined,
+): StallWatch | undefined {
+  const isSmall = plannedMs(plan) < runMin.ms || plan.operationsMax < runMin.operations;
+  if (process.platform !== 'linux' || isSmall || host.sharedBy !== undefined || plan.agents !== undefined)
+    return undefined;
+  if (store !== undefined) return new StallWatch({ storePids: () => unlessEmpty(store.pids()) });
+  const local = groupPlans(plan).flatMap(({ endpoints }) => endpoints.filter(isLocal));
+  const pids = local.length === 0 ? [] : unlessEmpty(listeningProcesses(local));
+  return new StallWatch({ storePids: () => pids });
+}
+
+function unlessEmpty(pids: number[]): number[] | undefined {
+  return pids.length > 0 ? pids : undefined;
+}
