@@ -1,5 +1,5 @@
-// Holds the sessions of an in-process store that would discard its records if they were closed between two loads of a
-// run. bench/run/session-trial.ts decides which stores those are.
+// Holds the sessions of an in-process store from one load of a run to the next, because closing them could close the
+// store or discard its records. bench/run/run-sessions.ts decides when that is needed.
 import { within } from './guards/probe-session.js';
 import { closeMsMax } from './load-plan.js';
 import type { OpenLoad } from './open-load.js';

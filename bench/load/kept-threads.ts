@@ -4,18 +4,27 @@ import { EventEmitter } from 'node:events';
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { FromLoadThread, LoadPlan } from './load-plan.js';
 import type { LoadHost } from './load-threads.js';
-import { dismiss, type LoadThread, takeWorker } from './load-worker.js';
+import { dismiss, type LoadThread, openWorker, takeWorker } from './load-worker.js';
 import { hostOf } from './local-host.js';
 import type { TimerLine } from './precise-timer.js';
 
 export class KeptThreads {
-  readonly host: LoadHost = { ...hostOf((plan, line) => this.#open(plan, line)), keepsInstance: true };
+  readonly host: LoadHost = {
+    ...hostOf((plan, line) => (this.#isReleased ? openWorker(plan, line) : this.#open(plan, line))),
+    keepsInstance: true,
+  };
+  #isReleased = false;
   readonly #byNumber = new Map<number, Worker>();
   readonly #exits = new Map<Worker, Promise<unknown>>();
 
   /** Closes the sessions and ends the threads. A later load starts new ones. */
   async close(): Promise<void> {
     await Promise.all([...this.#exits].map(([worker, gone]) => dismiss({ port: worker, gone, worker })));
+  }
+
+  /** Gives every later load a new thread, and with it a new instance of the driver's module. */
+  release(): void {
+    this.#isReleased = true;
   }
 
   #open(plan: LoadPlan, line: TimerLine | undefined): LoadThread {

@@ -34,6 +34,8 @@ export interface LoadPlan {
   profiling?: LoadProfiling;
   /** Whether the sessions of an in-process store stay open until a load without this setting, or the end of the thread. */
   keepsSessions?: boolean;
+  /** Set for a trial of what closing does. Sessions that have no `close` method are sent no operation. */
+  needsClose?: true;
   role?: GroupRole;
   /** `thread` and `workerIds` count within the client group. These place them in the run. */
   runThread?: number;

@@ -206,11 +206,13 @@ async function openLoop(
             new ReopenedSession(first, () => driver.open!(plan.workerIds[worker]!, optionsOf(worker))),
         );
   const sessions = reopened ?? opened;
+  const closes = opened.some((session) => session.close !== undefined);
+  const stopped: Session = { run: () => ({ kind: 'stop' }) };
   return {
     loop,
     reconnect: (worker) => reopened![worker]!.reopen(),
-    begin: () => loop.begin(sessions),
-    closes: opened.some((session) => session.close !== undefined),
+    begin: () => loop.begin(plan.needsClose && !closes ? sessions.map(() => stopped) : sessions),
+    closes,
     close: async () => {
       await Promise.allSettled(sessions.map((session) => session.close?.()));
     },

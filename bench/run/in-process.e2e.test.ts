@@ -1,11 +1,14 @@
 // Tests driver modules whose store lives in the load thread.
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { pathToFileURL } from 'node:url';
+import { describe, expect, test } from 'vitest';
 import { callRkv } from '../testing/call-rkv.js';
 import { readRunFiles } from '../testing/run-files.js';
 import { withFolder } from '../testing/run-rkv.js';
+import { sqliteMissing } from '../testing/stores.js';
 
 function runMap({ top = '', open = '', put = 'true', close = '', preload = true }, ...flags: string[]) {
   return withFolder(async (folder) => {
@@ -51,6 +54,72 @@ test('a store that closing clears keeps its preload, and its writes without one'
   const { code, verification } = await runMap({ close: 'map.clear()', preload: false }, ...verified);
   expect([preloaded.total.missing, code, verification!.broken]).toEqual([0, 0, []]);
   expect(verification!.writeOnce!.acknowledged).toBeGreaterThan(0);
+});
+
+test('a database in memory that cannot be opened again stays open', async () => {
+  const closable = {
+    top: 'let isClosed = false;',
+    open: "if (isClosed) throw new Error('closed')",
+    close: 'isClosed = true',
+  };
+  const { code, total } = await runMap(closable, ...verified);
+  expect([code, total.missing]).toEqual([0, 0]);
+});
+
+/** The module opens one database for all sessions, whose first `close` closes it for good. */
+const sqliteDriver = (
+  buffers: boolean,
+) => `import Database from '${pathToFileURL(createRequire(import.meta.url).resolve('better-sqlite3'))}';
+  const db = new Database('data.db');
+  db.exec('PRAGMA synchronous = OFF; CREATE TABLE IF NOT EXISTS kv (k TEXT PRIMARY KEY, v BLOB)');
+  const buffered = [];
+  const store = (records) => { for (const record of records) db.prepare('REPLACE INTO kv VALUES (?, ?)').run(...record); };
+  export default { name: 'own', operations: ['get', 'put', 'delete'], open() {
+    const own = new Map();
+    buffered.push(own);
+    return {
+      run(name, drawKey, drawValue) {
+        const key = String(drawKey());
+        if (name === 'delete') db.prepare('DELETE FROM kv WHERE k = ?').run(key);
+        if (name === 'put') ${buffers ? 'own.set(key, Buffer.from(drawValue()))' : 'store([[key, drawValue()]])'};
+        if (name !== 'get') return { kind: 'ok' };
+        const value = own.get(key) ?? db.prepare('SELECT v FROM kv WHERE k = ?').get(key)?.v;
+        return value ? { kind: 'ok', value } : { kind: 'missing' };
+      },
+      close() { if (db.open) { buffered.forEach(store); db.close(); } },
+    };
+  } };`;
+
+describe.skipIf(sqliteMissing)('a database on disk that its module cannot open again', () => {
+  const keys = '--driver ./own.mjs --workers 1 --key-generator uniform_int:20 --no-charts --json'.split(' ');
+  const run = (buffers: boolean, words: string) =>
+    withFolder(async (folder) => {
+      await writeFile(join(folder, 'own.mjs'), sqliteDriver(buffers));
+      const { code, stdout, stderr } = await callRkv(['bench', ...words.split(' '), ...keys], folder);
+      expect(code, stdout + stderr).toBe(0);
+      return JSON.parse(stdout);
+    });
+
+  test.each([false, true])('keeps its preload and passes --verify (buffered writes: %s)', async (buffers) => {
+    const load = 'run --max-operations 100 --operations get';
+    expect((await run(buffers, `${load} --preload --key-prefix a: --clean-up`)).total).toMatchObject({
+      ok: 100,
+      missing: 0,
+    });
+    const { verification } = await run(buffers, `${load},put --verify`);
+    expect([verification.audit.unread, verification.writeOnce?.acknowledged > 0]).toEqual([0, !buffers]);
+  });
+
+  test('is compared in slices', async () => {
+    const { slices, cautions } = await run(
+      false,
+      'compare --driver b=./own.mjs --operations get --preload --duration 200ms --max-time 3s --tolerance 90%',
+    );
+    expect([slices !== undefined, String(cautions)]).toEqual([
+      true,
+      expect.not.stringContaining('found nothing'),
+    ]);
+  });
 });
 
 /** Each session reads the file when it opens, and `save` writes its `data` or its `added` records when it closes. */

@@ -20,7 +20,7 @@ import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, probeIntervalMs, type RunOptions, type RunOutcome } from './measured-run.js';
 import { needsOneInstance } from './one-instance.js';
 import { writeResults } from './run-files.js';
-import { RunSessions } from './run-sessions.js';
+import { type InstanceThreads, RunSessions } from './run-sessions.js';
 import { RunVerification } from './run-verification.js';
 import type { OverwritePause } from './store-data/overwrite-pause.js';
 import { type Announcement, RunData } from './store-data/run-data.js';
@@ -31,6 +31,8 @@ export interface RunInSlices {
   readonly host: LoadHost;
   /** Runs the preload and the cleanup, which take no turns. */
   readonly unmeasuredHost: LoadHost;
+  /** Set if the side has threads of its own, which both hosts use. */
+  readonly ownThreads?: InstanceThreads | undefined;
   /** Called before the preload, with the store if rkv started it. */
   onStore(store: StartedStore | undefined): void;
   /** Set if the run is one of many brief ones on a store that outlives it. It writes no files, and the lender checks its plan. */
@@ -115,7 +117,7 @@ async function runOnStore(
 ): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, slices, profiler, onWrites = ({ line }) => note(line) } = options;
   const isBrief = slices?.borrowed !== undefined;
-  const sessions = new RunSessions();
+  const sessions = new RunSessions(kept ?? slices?.ownThreads);
   slices?.onStore(place.store);
   const storeProbe = probeOf(options, place.store);
   await storeProbe.measureFresh();

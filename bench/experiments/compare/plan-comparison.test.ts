@@ -36,7 +36,7 @@ test('files gate on p99 by either method, also that of their deliveries', () =>
         writeFileSync(file, JSON.stringify({ endpoint, ...settings }));
         return file;
       });
-    expect(await summaryOf({ sides: filesWith({}) })).toBe('slices 60000 shared: rate p50 p99');
+    expect(await summaryOf({ sides: filesWith({}) })).toBe('slices 4000 shared: rate p50 p99');
     expect(await summaryOf({ sides: filesWith({}), maxTime: '1m' })).toBe('slices 4000 shared: rate p50 p99');
     const groups = { feed: { produce: 'pubsub' }, readers: { consume: 'feed' } };
     expect(await summaryOf({ sides: filesWith({ groups }) })).toMatch(

@@ -168,6 +168,7 @@ class RunningPair {
       slices: {
         host: side.load.host,
         unmeasuredHost: (this.#ownThreads[index] ?? this.#options.shared).unmeasuredHost,
+        ownThreads: this.#ownThreads[index],
         onStore: (store) => side.findProcesses(store),
       },
     });
