@@ -1,4 +1,4 @@
-// Finds the cgroups whose limits apply to this process. Other systems than Linux have none.
+// Finds the cgroups whose limits apply to this process. Only Linux has cgroups.
 import { readFileSync } from 'node:fs';
 
 export type ReadText = (path: string) => string | undefined;

@@ -72,7 +72,7 @@ export function readKernelFile(path: string): string | undefined {
 }
 
 /**
- * Returns a counter of the time in which the cores were neither idle nor stolen. Only differences mean anything. The
+ * Returns a counter of the time in which the cores were neither idle nor stolen. Only the difference between two readings is meaningful. The
  * kernel measures idle time exactly, whereas it samples the time of programs at each tick, and can miss most of a paced load.
  */
 export function notIdleMs(nowMs: number, text = readKernelFile('/proc/stat') ?? ''): number {

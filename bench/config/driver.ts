@@ -170,9 +170,9 @@ export interface DeliveryMechanism {
 
 /**
  * What one consumer reads, and where it hands that over. rkv always provides `discarded`, so a driver may call it without
- * a check, but an inbox in a driver's own test may lack it. Only `any` lets both compile.
+ * a check, but an inbox in a driver's own test may lack it.
  */
-// biome-ignore lint/suspicious/noExplicitAny: See above.
+// biome-ignore lint/suspicious/noExplicitAny: Only `any` is both optional and callable without a check.
 export type Inbox = InboxMembers & { discarded?: any };
 
 interface InboxMembers {

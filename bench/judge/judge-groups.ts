@@ -42,7 +42,9 @@ export function verdictOfGroups(
   const flaws = all.sort((a, b) => rank(a) - rank(b));
   const flawed = flaws[0]?.cause === 'generator' ? 'GENERATOR-BOUND' : 'UNSTABLE';
   const kind = isInvalid ? 'INVALID' : flaws.length === 0 ? 'VALID' : flawed;
-  return { kind, reasons: sentences(flaws), flaws };
+  // All groups feel the same stalls of the machine, so the text names them once.
+  const stalled = flaws.filter(({ code }) => code === 'machine-stalled');
+  return { kind, reasons: sentences(flaws.filter((one) => stalled.indexOf(one) < 1)), flaws };
 }
 
 function groupFlaws(

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { LatencyStatistics, Results } from '../../results/schema.js';
 import { syntheticRun } from '../experiments/compare/testing/synthetic-runs.js';
+import { verdictOfGroups } from './judge-groups.js';
 import { good, schedule } from './testing/verdict-inputs.js';
 import { checkThreshold, parseThreshold, type Threshold } from './threshold.js';
 import { verdictOf } from './verdict.js';
@@ -89,4 +90,15 @@ test('one stall excuses only the percentiles that it reaches', () => {
     'inconclusive',
     'failed',
   ]);
+});
+
+test('stalls that several groups feel are named once', () => {
+  const machineLoad = { ...good.machineLoad!, stalls: [often] };
+  const input = { ...good, schedule, machineLoad, responseTimeMs: latenciesOf(often, 1, 0.2) };
+  const { reasons, flaws } = verdictOfGroups(
+    input,
+    ['a', 'b'].map((name) => ({ name, input })),
+  );
+  expect(reasons.join().match(/stalled/g)).toHaveLength(1);
+  expect(flaws!.map(({ operation }) => operation)).toEqual(['a', 'b']);
 });

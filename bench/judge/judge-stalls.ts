@@ -66,7 +66,7 @@ export function stallFlaw(load: StalledLoad, { name, share, ms }: Latency): Flaw
 
 /**
  * Returns the share of operations that the stalls can have delayed by at least `delayMs`. A stall delays every operation
- * in flight by its whole length, and in an open loop also those that become due meanwhile, by the rest of it.
+ * in flight by its whole length, and in an open loop it delays each operation that becomes due until the stall ends.
  */
 function delayedShare({ stalls, seconds, workers, isOpen, latencies }: StalledLoad, delayMs: number): number {
   const shareOf = (ms: number): number =>

@@ -41,7 +41,7 @@ export function flawsOf(results: Results, limits: Limits, metric?: Metric): Flaw
   return flaws.filter((one) => !limits.ignores?.(one) && !(allowsMisses && one.code === 'reads-missed'));
 }
 
-/** Stalls that explain p99 may be too rare to reach p50, and the reverse for `max`, so each latency is judged by itself. */
+/** Stalls that explain p99 may be too rare to reach p50, and one stall can set `max`, so each latency is judged separately. */
 function withStallsOf(metric: Metric | undefined, results: Results, flaws: readonly Flaw[]): readonly Flaw[] {
   const stalls = results.machineLoad?.stalls;
   if (stalls === undefined || metric === undefined || !isLatency(metric.statistic)) return flaws;

@@ -139,6 +139,7 @@ function runFile(save: string, ...flags: string[]) {
             return { kind: 'ok' };
           },
           async close() {
+            // A slow flush shows whether rkv waits for it.
             await new Promise((done) => setTimeout(done, 200));
             ${save};
             appendFileSync('calls', \`-\${id} \`);

@@ -4,7 +4,7 @@
 import { nanoid } from 'nanoid';
 import type { BenchPlan, GroupPlan } from '../config/bench-plan.js';
 import { groupPlans } from '../config/client-groups.js';
-import { writeOncePrefix, writeOnceRate } from '../config/plan-write-once.js';
+import { supports, writeOncePrefix, writeOnceRate } from '../config/plan-write-once.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import type { LoadHost } from '../load/load-threads.js';
 import { observedHost } from '../load/observed-host.js';
@@ -35,7 +35,7 @@ const known = new WeakMap<FoundDriver, SessionFacts>();
 export async function trySessions(context: TrialContext): Promise<SessionFacts> {
   const { plan: run, found } = context;
   const plan = groupPlans(run).find((load) => describeWrites(load, '', found.driver) !== undefined);
-  if (plan === undefined || found.driver.forgetsAtClose || !supports(found, 'put')) return {};
+  if (plan === undefined || found.driver.forgetsAtClose || !supports(found.driver, 'put')) return {};
   const facts = known.get(found) ?? (await runTrial(context, plan));
   known.set(found, facts);
   return facts;
@@ -56,13 +56,13 @@ async function runTrial(
     );
   };
   // Without `get`, a second put at least shows whether the instance still works.
-  const [write, read] = supports(found, 'get') ? [getOrPut, 'get'] : ['put', 'put'];
+  const [write, read] = supports(found.driver, 'get') ? [getOrPut, 'get'] : ['put', 'put'];
   const finds = async (keepsSessions: boolean): Promise<boolean> => {
     const outcome = await send(read, keepsSessions);
     return outcome?.ok === 1 && outcome.missing === 0;
   };
   const remove = async (keepsSessions: boolean): Promise<void> => {
-    if (plan.preload === undefined && supports(found, 'delete')) await send('delete', keepsSessions);
+    if (plan.preload === undefined && supports(found.driver, 'delete')) await send('delete', keepsSessions);
   };
   // Write-once keys open a second set of sessions beside the load's. Unless the user asks for them, that must be safe.
   const overlaps =
@@ -70,7 +70,7 @@ async function runTrial(
     plan.verify.writeOnceRate === undefined &&
     typeof writeOnceRate(plan, found.driver) === 'number';
   const written = await send(write, overlaps);
-  // A driver that turned out to use a server has lost its thread, and one without `close` was sent nothing.
+  // There is nothing to find out about a driver that uses a server, or whose sessions have no `close`.
   if (written !== undefined && written.inProcess?.closes !== true) {
     if (written.ok === 1) await remove(false);
     return {};
@@ -87,8 +87,4 @@ async function runTrial(
   if (isStored) await remove(true);
   await restart();
   return { survivesIn: isStored ? 'new instance' : 'nothing', isShared };
-}
-
-function supports({ driver }: FoundDriver, operation: string): boolean {
-  return driver.operations?.includes(operation) ?? true;
 }

@@ -1,5 +1,5 @@
 // Finds misses that replies cannot show. GETBIT, LLEN and many other reads answer 0 for a key that does not exist, but the
-// store counts the miss. Its counters include other operations and clients, so every doubt counts as a hit.
+// store counts the miss. Its counters include other operations and clients, so a read counts as a miss only if they prove it.
 import type { Results, StoreReport } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { groupsOf } from '../config/client-groups.js';
@@ -8,7 +8,7 @@ import { onlyReads } from '../workload/custom-commands/written-words.js';
 
 /** The store's counters are read a moment before or after the load's, so they may lack this share of it. */
 const offsetShareMax = 0.1;
-/** A smaller share may be only that offset. */
+/** A smaller share of misses may only come from the offset between the two readings. */
 const shareMin = 0.01;
 
 /** These commands reply with a null if they find nothing. */

@@ -76,8 +76,8 @@ export async function findStore(text: string, pin: boolean): Promise<FoundStore>
 }
 
 /**
- * A JavaScript file followed by `{port}` is a server to execute, or a store module that fills in the port itself. Only its
- * text can tell, because importing a server would start it.
+ * A JavaScript file followed by `{port}` is a server to execute, or a store module that fills in the port itself. rkv looks
+ * at the source text to tell them apart, because importing a server would start it.
  */
 function asModuleIfOne(spec: StoreSpec): StoreSpec {
   if (spec.type !== 'command' || !moduleExtensions.includes(extname(spec.program))) return spec;

@@ -73,7 +73,7 @@ export class NodeGroup {
     return (chosen ?? nodes).map(({ host, port }) => ({ host, port }));
   }
 
-  /** Returns nothing unless the processes of all nodes are known, because a part must not pass for the whole. */
+  /** Returns nothing unless the processes of all nodes are known, because their sum would understate the store's cost. */
   pids(): number[] {
     const ofNodes = [...this.servers, ...this.#coordinators].map(({ serverPids }) => serverPids);
     return ofNodes.some((pids) => pids.length === 0) ? [] : [...new Set(ofNodes.flat())];

@@ -6,7 +6,7 @@ import type { SlicedRun } from './sliced-side.js';
 
 /** A thread that is busy for this share of its side's time does not sleep between requests. */
 const busyShareMin = 0.95;
-/** A store that gets only a part of a core still spins if it uses this much between its slices, and as much as in them. */
+/** A store also spins if its CPU usage between its slices is at least `shareMin` cores, and close to its usage in them. */
 const outside = { shareMin: 0.25, ofInsideMin: 0.8 };
 
 /** Whether the baseline's store kept using CPU time while it had to wait for the load generator. */

@@ -13,7 +13,7 @@ export interface LateWake extends Stall {
   readonly wasQueued: boolean;
 }
 
-/** Who used the CPU in the interval of some late wake-ups. */
+/** The CPU usage during the sampling interval in which some wake-ups were late. */
 export interface CpuUse {
   /** The CPU time of programs other than rkv and the store. */
   readonly othersMs: number;
@@ -22,7 +22,7 @@ export interface CpuUse {
   readonly storeThreadsMs: readonly number[];
 }
 
-/** The scheduler lets a waking thread in after one time slice of each running one, so this many cannot hold it up. */
+/** A waking thread waits for about one time slice per running thread, so this many threads cannot cause a stall. */
 const harmlessThreads = 2;
 
 /** `use` is undefined if the store's CPU time cannot be told from that of other programs. */

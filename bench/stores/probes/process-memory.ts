@@ -2,7 +2,7 @@
 // once, whether they belong to a file, to shared memory, or to a parent and its forked child.
 import { processTree, readProc } from '../process-tree.js';
 
-/** The kernel walks a process's page tables to find shared pages, so that gets at most this share of the time. */
+/** Finding shared pages makes the kernel walk the page tables. Periodic walks take at most this share of the time. */
 const walkingShareMax = 0.005;
 
 export class ServerMemory {

@@ -1,5 +1,5 @@
-// The entry point of a thread that watches one core. It sleeps briefly, again and again, and reports each time that it
-// woke much too late. A wake-up costs from 10 µs to over 100 µs on a virtual machine, so the thread sleeps longer where
+// The entry point of a thread that watches one core. It sleeps in a loop, and reports every wake-up that is much
+// too late. A wake-up can cost about 100 µs of CPU time on a virtual machine, so the thread sleeps longer where
 // that is needed to stay within its share of a core.
 import { openSync, readlinkSync, readSync } from 'node:fs';
 import { basename } from 'node:path';

@@ -17,6 +17,7 @@ async function runWithStops(whom: 'rkv' | 'store', stopMs: number, exitCode: num
     async (run) => {
       const signal = whom === 'rkv' ? (name: NodeJS.Signals) => run.child.kill(name) : redis.signal;
       await until('the load to start', () => run.output().stderr.includes(', seed '));
+      // These sleeps are the length and the spacing of the planted stalls.
       for (let stop = 0; stop < 3; stop++) {
         await sleep(500);
         signal('SIGSTOP');

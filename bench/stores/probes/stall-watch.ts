@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
 import { notIdleMs } from '../../../platform/cpu-times.js';
 import { startThread } from '../../../platform/start-thread.js';
+import { monotonicUs } from '../../load/load-loop.js';
 import { pauseUsMin } from '../../load/own-pauses.js';
 import { allowedCpus } from '../pin-cores.js';
 import { statOf } from '../process-tree.js';
@@ -16,7 +17,7 @@ import type { FromStallThread, StallThreadData } from './stall-thread.js';
 interface StallWatchOptions {
   /** Returns the store's processes on this machine, or undefined if it has some that rkv cannot see. */
   storePids(): readonly number[] | undefined;
-  /** With more cores than this, the threads follow the busiest threads of rkv and the store. */
+  /** With more cores than this, the watchers follow the busiest threads of rkv and the store. */
   watchersMax?: number;
 }
 
@@ -33,16 +34,16 @@ interface CpuReading {
   ownMs: number;
   storeMs: number | undefined;
   storeThreads: ThreadTimes;
-  /** Read only if the watchers follow the busiest threads. */
+  /** This map is empty unless the watchers follow the busiest threads. */
   ownThreads: ThreadTimes;
 }
 
 /** The share of one core for all watchers together. Reading CPU times takes a little more. */
 const cpuShareMax = 0.006;
 const intervalMs = 1000;
-/** A thread that used less CPU time in an interval, such as a watcher, is no part of the load. */
+/** Watchers follow only threads that used at least this much CPU time in an interval. */
 const followedUsMin = 10_000;
-/** Further stalls are not recorded, so they count as the store's. */
+/** The maximum number of recorded stalls. Later ones count as the store's own. */
 const wakesMax = 100_000;
 
 /** A fork of rkv would delay the load threads, so a small shell that starts before the load runs `taskset`. */
@@ -86,7 +87,7 @@ export class StallWatch {
 
   /** `startedMs` is the run's start time on the `performance.now()` clock. */
   start(startedMs: number): void {
-    this.#originMs = monotonicMs() + startedMs - performance.now();
+    this.#originMs = monotonicUs() / 1000 + startedMs - performance.now();
     this.#readings = [this.#read()];
     this.#timer = setInterval(() => this.#settle(), intervalMs);
   }
@@ -159,7 +160,7 @@ export class StallWatch {
     const store = pids?.length ? this.#usage.read(pids) : undefined;
     const { user, system } = process.cpuUsage();
     return {
-      atMs: monotonicMs() - this.#originMs!,
+      atMs: monotonicUs() / 1000 - this.#originMs!,
       busyMs: notIdleMs(performance.now()),
       ownMs: (user + system) / 1000,
       storeMs: pids && (store?.cpuUs ?? 0) / 1000,
@@ -177,8 +178,4 @@ function useBetween(from: CpuReading, to: CpuReading): CpuUse | undefined {
     storeMs,
     storeThreadsMs: busiestThreads(from.storeThreads, to.storeThreads).map(({ cpuUs }) => cpuUs / 1000),
   };
-}
-
-function monotonicMs(): number {
-  return Number(process.hrtime.bigint()) / 1e6;
 }
