@@ -44,6 +44,7 @@ import { JoiningNode, type JoinResult, parseJoinPlace } from './join.js';
 import { mayRestart } from './may-restart.js';
 import type { PeerReply, SendRequest } from './peer-requests.js';
 import { type RepairVerbs, repairCommandSchema } from './repair-verbs.js';
+import type { MemberDifferences } from './shared-settings.js';
 import { memberStatus, membersData, ring, ringReady, ringStatus } from './status-verbs.js';
 import { type TransferVerbs, transferCommandSchema } from './transfer-verbs.js';
 
@@ -65,6 +66,7 @@ interface AdminServiceOptions {
   /** Returns why this node is not serving clients, or undefined if it is. */
   closedBecause(): string | undefined;
   isDiskFull(name: NodeName): boolean;
+  settingDifferences(): readonly MemberDifferences[];
   /** Returns why the last connection to a member closed or failed to open. */
   whyDown(name: NodeName): string | undefined;
   /** Whether the current state has been saved and would survive a crash. */

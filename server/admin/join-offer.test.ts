@@ -5,7 +5,7 @@ import { joinOfferText, joinResult } from './join.js';
 
 const [one, two] = [nodeName('node1@127.0.0.1'), nodeName('node2@127.0.0.1')];
 const alone = (clusterId: string, name = one) => createClusterState({ clusterId, ringSize: 16, name });
-const context = { own: alone('mine'), self: one, n: 3, place: '127.0.0.1:7001' };
+const context = { own: alone('mine'), self: one, settings: { n: 3 }, place: '127.0.0.1:7001' };
 
 describe('a join request', () => {
   it('is rejected if a running member has the same name', () => {

@@ -23,13 +23,20 @@ import {
 import { nodeIdCollision } from '../peers/member-registry.js';
 import { isNodeName, type NodeName } from '../ring/index.js';
 import { type AdminResult, adminReply, refusedReply } from './admin-verbs.js';
+import {
+  differencesText,
+  type SharedSettings,
+  settingDifferences,
+  sharedSettingsSchema,
+} from './shared-settings.js';
 
 const schema = z.object({
   node: z.string().refine(isNodeName),
   n: z.int(),
   up: z.array(z.string()).default([]),
-  /** Older versions do not send this field. */
+  /** Older versions do not send these two fields. */
   tls: z.boolean().optional(),
+  settings: sharedSettingsSchema.default({}),
   state: z.unknown(),
 });
 
@@ -42,7 +49,7 @@ export type JoinResult =
  * `tls` says whether links are encrypted.
  */
 export function joinOfferText(
-  facts: { node: string; n: number; up: readonly string[]; tls?: boolean },
+  facts: { node: string; n: number; up: readonly string[]; tls?: boolean; settings?: SharedSettings },
   state: ClusterState,
 ): string {
   return `${JSON.stringify(facts).slice(0, -1)},"state":${encodeState(state)}}`;
@@ -52,8 +59,7 @@ export interface JoinContext {
   /** The state of the joining node, which is still a single-node cluster. */
   readonly own: ClusterState;
   readonly self: NodeName;
-  /** This node's configured replica count. */
-  readonly n: number;
+  readonly settings: SharedSettings;
   /** Whether this node's links are encrypted. */
   readonly linksUseTls?: boolean;
   /** HOST:PORT of the server that sent the join offer. */
@@ -78,23 +84,30 @@ export function joinResult(offer: JoinOffer, context: JoinContext): JoinResult {
   }
 }
 
-function takeJoinOffer(offer: string, context: JoinContext): JoinResult {
-  const { own, self, n, place, linksUseTls = false, isStarting = false } = context;
-  const refused = (message: string) => ({ kind: 'refused', message }) as const;
-  let target: NodeName;
+function refused(message: string): JoinResult {
+  return { kind: 'refused', message };
+}
+
+function takeJoinOffer(text: string, context: JoinContext): JoinResult {
+  const { place } = context;
+  let offer: z.infer<typeof schema>;
   let theirs: ClusterState;
-  let theirN: number;
-  let up: readonly string[];
-  let tls: boolean | undefined;
   try {
-    const { state, ...facts } = schema.parse(JSON.parse(offer));
-    ({ node: target, n: theirN, up, tls } = facts);
-    theirs = decodeState(JSON.stringify(state));
+    offer = schema.parse(JSON.parse(text));
+    theirs = decodeState(JSON.stringify(offer.state));
   } catch (error) {
     if (error instanceof MembershipError)
       return refused(`Failed: cannot parse the cluster state from ${place}: ${error.message}`);
     return refused(`Failed: ${place} is not a compatible rkv server`);
   }
+  return joinOffered(offer, theirs, context);
+}
+
+function joinOffered(offer: z.infer<typeof schema>, theirs: ClusterState, context: JoinContext): JoinResult {
+  const { own, self, settings, place, linksUseTls = false, isStarting = false } = context;
+  const { n: theirN, up, tls } = offer;
+  const { n } = settings;
+  const target: NodeName = offer.node;
   if (target === self && own.clusterId === theirs.clusterId) return refused(refusalText('self_join', target));
   // If the cluster to join already has a running node with this name, that is a different node. Two nodes
   // with one name would keep displacing each other.
@@ -121,6 +134,13 @@ function takeJoinOffer(offer: string, context: JoinContext): JoinResult {
   const known = theirs.members.get(self)?.status;
   if (isStarting && known !== undefined && known !== 'invalid')
     return { kind: 'joined', target, state: theirs };
+  // A member that has lost its data is restarting, and may be part of a change of settings.
+  const differences =
+    known === undefined || known === 'invalid' ? settingDifferences(settings, offer.settings) : [];
+  if (differences.length > 0)
+    return refused(
+      `Failed: ${differencesText(target, differences)}. Start this node with the same settings as the cluster`,
+    );
   const { ringSize } = isStarting ? theirs : own;
   const result = joinCluster({ ...own, ringSize }, theirs, self);
   if (result.kind === 'refused') {

@@ -17,6 +17,7 @@ import {
 } from '../membership/index.js';
 import { type NodeName, partitionName } from '../ring/index.js';
 import { type AdminResult, adminReply, refusedReply } from './admin-verbs.js';
+import { differencesText, type MemberDifferences } from './shared-settings.js';
 
 export function memberStatus(state: ClusterState): AdminResult {
   return adminReply(memberStatusText(state), { members: membersData(state) });
@@ -28,6 +29,7 @@ interface RingStatusFacts {
   /** Returns why the queried node is not serving clients, or undefined if it is. */
   closedBecause(): string | undefined;
   isDiskFull(name: NodeName): boolean;
+  settingDifferences(): readonly MemberDifferences[];
 }
 
 export function ringStatus({
@@ -35,6 +37,7 @@ export function ringStatus({
   isUp,
   closedBecause,
   isDiskFull,
+  settingDifferences,
 }: RingStatusFacts): AdminResult {
   const state = stateNow();
   const { claimant } = state.decision;
@@ -46,7 +49,12 @@ export function ringStatus({
     (name) =>
       `WARNING: The disk of '${name}' is full, so it rejects new values. Delete keys or free space.\n\n`,
   );
-  return adminReply(warning + diskWarnings.join('') + ringStatusText(state, isUp), {
+  const settingsDiffer = settingDifferences();
+  const settingWarnings = settingsDiffer.map(
+    ({ member, differences }) =>
+      `WARNING: ${differencesText(member, differences)}. Restart members until all have the same settings.\n\n`,
+  );
+  return adminReply([warning, ...diskWarnings, ...settingWarnings, ringStatusText(state, isUp)].join(''), {
     claimant,
     claimantIsUp: isUp(claimant),
     ringReady: ringReadiness(state, isUp).kind,
@@ -54,6 +62,7 @@ export function ringStatus({
     unreachable: unreachable.map(({ name }) => name),
     closedBecause: because ?? null,
     diskFull,
+    settingsDiffer,
   });
 }
 

@@ -7,6 +7,7 @@
 import { type ByteRange, rangeOf } from '../byte-range.js';
 import { flagExpires, flagTombstone, type LinkMessage } from '../protocol/index.js';
 import { isAlive, neverExpires, type RecordView, recordOf } from '../storage/index.js';
+import { copyOfRange } from '../storage/record.js';
 import type { VnodeCommands } from '../vnode/index.js';
 import { notDone, type RequestFailure } from './request-failure.js';
 import { changedValue, isKnownChange, type ValueChange } from './value-change.js';
@@ -30,6 +31,15 @@ export interface ConditionalUpdate {
 /** Wraps a value change as an update without conditions. */
 export function updateOf({ kind, operand }: ValueChange): ConditionalUpdate {
   return { condition: 'none', value: operand, expiresMs: undefined, returnsOld: false, change: kind };
+}
+
+/** Returns an update that stays valid after the buffer that it arrived in has been reused. */
+export function copyOfUpdate(update: ConditionalUpdate): ConditionalUpdate {
+  return update.value === undefined ? update : { ...update, value: copyOfRange(update.value) };
+}
+
+export function valueBytesOf({ value }: ConditionalUpdate): number {
+  return value === undefined ? 0 : value.end - value.start;
 }
 
 export type UpdateOutcome =

@@ -8,7 +8,9 @@ import { type ByteRange, emptyRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
 import { PreferenceList } from '../ring/index.js';
 import { emptyRecordView, type RecordView, versionBytes } from '../storage/index.js';
+import { copyOfRange } from '../storage/record.js';
 import { type FullDisks, readsOverlap } from './full-disks.js';
+import type { SearchRequest } from './key-search.js';
 import { replicasMax } from './quorum.js';
 import type { ReadRepair } from './read-repair.js';
 import type { ReplicaMessages } from './replica-round.js';
@@ -75,6 +77,14 @@ export class FallbackRetries {
   repair(slot: number): void {
     const { table, bytes, repair } = this.#options;
     if (bytes.view(table.keptAt[slot]!, 0, table.keyBytes[slot]!, this.#key)) repair.note(this.#key);
+  }
+
+  /** Returns the search that can replace a get, or undefined if the get's key has been overwritten. */
+  searchFor(slot: number): SearchRequest | undefined {
+    const { table, isStrict } = this.#options;
+    if (!this.#view(slot)) return undefined;
+    const [needed, deadlineMs] = [table.needed[slot]!, table.deadlineMs[slot]!];
+    return { key: copyOfRange(this.#key), needed, isStrict, deadlineMs };
   }
 
   /** Resends the request to fallbacks for the vnodes whose members went down. */

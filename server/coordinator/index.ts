@@ -6,6 +6,8 @@
 export { type ConditionalUpdate, type UpdateOutcome, updateOf } from './conditional-update.js';
 export { Coordinator } from './coordinator.js';
 export { FullDisks } from './full-disks.js';
+export { Handover, type HandoverMember } from './handover.js';
+export { KeyRouter } from './key-router.js';
 export { readFloat } from './long-double.js';
 export {
   type Consistency,

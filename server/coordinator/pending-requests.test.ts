@@ -46,11 +46,13 @@ function start({ needed, isWrite, vnodes, capacity = 4 }: Options) {
     replaceLost: () => {},
     replaceFull: () => false,
     hedge: () => {},
+    searchFor: () => undefined,
   };
   const pending = new PendingRequests({
     table,
     replies,
     fallbackRetries,
+    searches: { find: () => {} },
     fullDisks: new FullDisks(new Uint8Array(8), String),
     nowMs: () => clock.nowMs,
     timeoutMs: 1000,

@@ -7,12 +7,13 @@
  *
  * A get may linger: it stays open after answering the client, to collect the remaining replies. Late replies
  * never change the result, but may show that replicas differ. `FallbackRetries` finds replacements for vnodes
- * that are down, slow or out of disk space.
+ * that are down, slow or out of disk space. A get that too many vnodes cannot answer becomes a search.
  */
 import type { RequestRef } from '../protocol/index.js';
 import { compareVersions, emptyRecordView, type RecordView, versionBytes } from '../storage/index.js';
 import type { FallbackRetries } from './fallback-retries.js';
 import type { FullDisks } from './full-disks.js';
+import type { KeySearches } from './key-search.js';
 import {
   maybeDone,
   notDone,
@@ -35,7 +36,8 @@ import {
 interface PendingRequestsOptions<Client> {
   table: RequestTable<Client>;
   replies: RequestReplies<Client>;
-  fallbackRetries: Pick<FallbackRetries, 'repair' | 'replaceLost' | 'replaceFull' | 'hedge'>;
+  fallbackRetries: Pick<FallbackRetries, 'repair' | 'replaceLost' | 'replaceFull' | 'hedge' | 'searchFor'>;
+  searches: Pick<KeySearches, 'find'>;
   fullDisks: FullDisks;
   /** A monotonic clock. */
   nowMs: () => number;
@@ -159,7 +161,7 @@ export class PendingRequests<Client> {
     const replied = table.replied[slot]!;
     const needed = table.needed[slot]!;
     if (replied >= needed && table.best[slot] === bestMissing && table.isPrimaryUnread(slot)) {
-      if (!table.isPending(slot)) this.#fail(slot);
+      if (!table.isPending(slot)) this.#searchOrFail(slot);
     } else if (replied >= needed) this.#succeed(slot, best);
     else if (table.reachable(slot) < needed) this.#rerouteOrFail(slot);
   }
@@ -167,9 +169,34 @@ export class PendingRequests<Client> {
   #rerouteOrFail(slot: number): void {
     const { table, fallbackRetries } = this.#options;
     const generation = table.generation[slot];
-    if (table.isWrite[slot] === 0 || !fallbackRetries.replaceFull(slot)) this.#fail(slot);
+    if (table.isWrite[slot] === 0) this.#searchOrFail(slot);
+    else if (!fallbackRetries.replaceFull(slot)) this.#fail(slot);
     // A fallback on this node may have replied at once and ended the request.
     else if (table.generation[slot] === generation) this.check(slot);
+  }
+
+  /** A vnode cannot answer while it is being refilled, or if it may have handed the key off. */
+  #searchOrFail(slot: number): void {
+    const { table, fallbackRetries, searches, replies } = this.#options;
+    const request = table.hasRefusal(slot) ? fallbackRetries.searchFor(slot) : undefined;
+    if (request === undefined) {
+      this.#fail(slot);
+      return;
+    }
+    const origin = { ...this.#release(slot) };
+    searches.find(request, (outcome) => {
+      if (outcome.kind === 'unread') replies.failed(origin, notRead(outcome.cause));
+      else {
+        const { record, vnode } = outcome;
+        replies.read(
+          origin,
+          record !== undefined,
+          record ?? emptyRecordView(),
+          vnode.member,
+          vnode.partition,
+        );
+      }
+    });
   }
 
   /**

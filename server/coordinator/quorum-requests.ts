@@ -8,14 +8,22 @@
  * A request completes once: on quorum, when too many vnodes have failed, or at the deadline. In a sloppy
  * request, a fallback stands in for a vnode that is down or slow, and gets the same write with the same
  * version. A fallback's reply to a get only counts once no primary is left to reply, or after `hedgeMs` if
- * one primary has replied.
+ * one primary has replied. If a get would fail because vnodes are being refilled or have handed the key off, a
+ * search answers for them.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
 import { PreferenceList } from '../ring/index.js';
-import { copyOfRecord, copyWithoutValue, isAlive, type RecordView } from '../storage/index.js';
+import {
+  copyOfRecord,
+  copyWithoutValue,
+  emptyRecordView,
+  isAlive,
+  type RecordView,
+} from '../storage/index.js';
 import { compareRecords, copyOfRange, recordOf } from '../storage/record.js';
 import type { CoordinatorOptions } from './coordinator.js';
+import type { KeySearches } from './key-search.js';
 import type { HeldBytes, OpenRequest, OpenRequests } from './open-requests.js';
 import {
   type QuorumOutcome,
@@ -36,6 +44,7 @@ export interface QuorumRequestsOptions<Client>
   extends Pick<CoordinatorOptions<Client>, 'self' | 'rings' | 'isUp' | 'clock' | 'messages'> {
   open: OpenRequests;
   held: HeldBytes;
+  searches: KeySearches;
   repair: Pick<ReadRepair, 'note'>;
   requestsMax: number;
   /** A vnode counts as slow if, for this long, it has not replied and its member has sent no message. */
@@ -207,7 +216,10 @@ class QuorumRequest implements OpenRequest {
   readonly #pending: RequestedVnode[] = [];
   /** Every vnode that the request has been sent to, so that none gets it twice. */
   readonly #sent: RequestedVnode[] = [];
-  readonly #results: QuorumResult[] = [];
+  #results: QuorumResult[] = [];
+  /** The vnodes that could not read the key, and that no search has answered for yet. */
+  readonly #unread: RequestedVnode[] = [];
+  #isSearching = false;
   /** Fallback replies that do not count yet. */
   #waiting: { vnode: RequestedVnode; result: QuorumResult }[] = [];
   readonly #comparison = new ReplicaComparison();
@@ -250,6 +262,7 @@ class QuorumRequest implements OpenRequest {
     if (record === undefined) {
       if (vnode.isPrimary) this.#isPrimaryUnread = true;
       this.#note(vnode, failed(vnode, 'failed'));
+      this.#unread.push(vnode);
       this.#comparison.noteUnreadable();
     } else {
       this.#comparison.note(isFound ? record : undefined, vnode.isPrimary);
@@ -373,7 +386,7 @@ class QuorumRequest implements OpenRequest {
     const { needed, primaries, nodes } = this.#start.quorum;
     if (this.#succeeded >= needed && this.#primaries >= primaries && this.#members.size >= nodes) {
       if (!this.#isDeniedByFallbacks()) this.#finish('finished');
-      else if (this.#pending.length === 0) this.#finish('insufficient');
+      else if (this.#pending.length === 0) this.#searchOrFail();
       return;
     }
     const left = [...this.#pending, ...this.#waiting.map(({ vnode }) => vnode)].filter(
@@ -384,7 +397,40 @@ class QuorumRequest implements OpenRequest {
       this.#succeeded + left.length >= needed &&
       this.#primaries + left.filter(({ isPrimary }) => isPrimary).length >= primaries &&
       members.size >= nodes;
-    if (!isPossible) this.#finish('insufficient');
+    if (!isPossible) this.#searchOrFail();
+  }
+
+  #searchOrFail(): void {
+    if (this.#isSearching) return;
+    const unread = this.#unread.splice(0);
+    if (unread.length === 0) {
+      this.#finish('insufficient');
+      return;
+    }
+    const { key, quorum } = this.#start;
+    const isStrict = quorum.consistency !== 'sloppy' || quorum.primaries > 0;
+    const needed = Math.max(
+      quorum.consistency === 'sloppy' ? 1 : quorum.needed,
+      quorum.primaries,
+      quorum.nodes,
+    );
+    this.#isSearching = true;
+    this.#options.searches.find({ key, needed, isStrict, deadlineMs: this.deadlineMs }, (outcome) => {
+      this.#isSearching = false;
+      if (this.#hasReplied) return;
+      // The error of a vnode with a corrupt record stays in the reply.
+      if (outcome.kind === 'read' && !outcome.hasFailures) this.#answerFor(unread, outcome.record);
+      this.#check();
+    });
+  }
+
+  /** Replaces the errors of these vnodes with the record that a search has found. */
+  #answerFor(vnodes: readonly RequestedVnode[], record: RecordView | undefined): void {
+    this.#results = this.#results.filter(
+      (result) =>
+        !vnodes.some(({ member, partition }) => result.member === member && result.partition === partition),
+    );
+    for (const vnode of vnodes) this.#noteRead(vnode, record !== undefined, record ?? emptyRecordView());
   }
 
   /**

@@ -196,7 +196,7 @@ export function majority(members: number): number {
  */
 export interface ReplicaMessages {
   sendPut(member: number, ref: RequestRef, partition: number, key: ByteRange, record: RecordView): void;
-  /** `flags` is 0, or `flagVersionOnly`. */
+  /** `flags` is 0, `flagVersionOnly` or `flagSearch`. */
   sendGet(member: number, ref: RequestRef, partition: number, key: ByteRange, flags: number): void;
   /**
    * Like `sendPut`, but the member rejects the write if its hash of the key's primaries differs from

@@ -207,6 +207,12 @@ export class RequestTable<Client> {
     return -1;
   }
 
+  /** Whether any vnode has refused the request. */
+  hasRefusal(slot: number): boolean {
+    const first = slot * replicasMax;
+    return this.entryState.subarray(first, first + this.entries[slot]!).includes(entryRefused);
+  }
+
   /** Whether every vnode has refused the write. */
   allRefused(slot: number): boolean {
     if (this.mayBeStored[slot] === 1) return false;

@@ -1,21 +1,36 @@
 /**
  * Wires together all the kinds of request that a node coordinates, and routes each vnode reply to the request
  * that waits for it. Plain requests (gets, puts and deletes without options) use the slots of `RequestTable`.
- * All other requests use the higher slot numbers of `OpenRequests`.
+ * Other requests use the higher slot numbers of `OpenRequests`, and searches the highest.
  */
 import type { ByteRange } from '../byte-range.js';
-import { flagDiskFull, flagExisted, flagFailed, flagUncertain, type RequestRef } from '../protocol/index.js';
+import {
+  flagDiskFull,
+  flagExisted,
+  flagFailed,
+  flagMissing,
+  flagUncertain,
+  type RequestRef,
+} from '../protocol/index.js';
 import type { RecordView } from '../storage/index.js';
-import { recordOf } from '../storage/record.js';
+import { copyOfRange, recordOf } from '../storage/record.js';
 import { type AtomicOptions, AtomicRequests, QuorumReplyAdapter } from './atomic-requests.js';
-import type { ConditionalUpdate, UpdateOutcome } from './conditional-update.js';
+import {
+  type ConditionalUpdate,
+  copyOfUpdate,
+  type UpdateOutcome,
+  valueBytesOf,
+} from './conditional-update.js';
 import { Coordinator, type CoordinatorOptions } from './coordinator.js';
 import { FallbackRetries, RequestBytes } from './fallback-retries.js';
+import type { KeyRouter, Route } from './key-router.js';
+import { firstSearchSlot, KeySearches, type KeySearchesOptions } from './key-search.js';
 import { HeldBytes, OpenRequests } from './open-requests.js';
 import { PendingRequests } from './pending-requests.js';
 import type { Consistency, QuorumParameters } from './quorum.js';
 import { QuorumRequests, type QuorumRequestsOptions } from './quorum-requests.js';
 import { ReadRepair, type ReadRepairLimits, readRepairLimitsDefault } from './read-repair.js';
+import { notDone, tooManyHeldBytes } from './request-failure.js';
 import { type ReplyReceiver, RequestReplies } from './request-outcome.js';
 import { RequestTable } from './request-table.js';
 import { UpdateCoordinator, type UpdateCoordinatorOptions } from './update-coordinator.js';
@@ -95,9 +110,17 @@ interface RequestsOptions<Client>
   /** Receives the outcomes of requests with their own quorum. */
   finishQuorumRequest: QuorumRequestsOptions<Client>['finish'];
   framesTo: UpdateForwarderOptions['framesTo'];
+  router: KeyRouter;
+  isLinked: KeySearchesOptions['isLinked'];
+  holders: KeySearchesOptions['holders'];
+  isSettled: UpdateCoordinatorOptions['isSettled'];
   writesWait: UpdateCoordinatorOptions['writesWait'];
   vnodeCommands: UpdateCoordinatorOptions['vnodeCommands'];
 }
+
+type UpdateDone = (outcome: UpdateOutcome) => void;
+
+const coordinatorStopping = notDone('unavailable', "the key's coordinator is shutting down");
 
 export class Requests<Client> {
   readonly coordinator: Coordinator<Client>;
@@ -111,6 +134,9 @@ export class Requests<Client> {
   readonly #quorumRequests: QuorumRequests<Client>;
   readonly #atomic: AtomicRequests;
   readonly #updates: UpdateCoordinator;
+  readonly #searches: KeySearches;
+  readonly #held: HeldBytes;
+  #refusesForwarded = false;
   /** Slots from this index up belong to OpenRequests. */
   readonly #firstOpenSlot: number;
 
@@ -127,24 +153,27 @@ export class Requests<Client> {
       lingerMs: limits.lingerMs,
     });
     const held = new HeldBytes(limits.quorumValueBytesMax);
+    this.#held = held;
     this.#repair = new ReadRepair({ open: this.#open, held, ...options, limits: limits.repair });
+    const shared = { held, timeoutMs: limits.requestTimeoutMs, hedgeMs: limits.hedgeMs, ...options };
+    const searchesMax = limits.requestsMax + limits.quorumRequestsMax;
+    this.#searches = new KeySearches({ searchesMax, ...shared });
 
     const parts = {
       open: this.#open,
-      held,
       repair: this.#repair,
+      searches: this.#searches,
       isStrict,
-      timeoutMs: limits.requestTimeoutMs,
-      hedgeMs: limits.hedgeMs,
       requestsMax: limits.quorumRequestsMax,
       updatesMax: limits.quorumRequestsMax,
-      ...options,
+      ...shared,
     };
     this.#atomic = new AtomicRequests(parts);
     this.#quorumRequests = new QuorumRequests({ finish: options.finishQuorumRequest, ...parts });
     this.#updates = new UpdateCoordinator(parts);
     this.updateForwarder = new UpdateForwarder({
-      run: (...update) => this.#updates.run(...update),
+      run: (key, update, done) =>
+        this.#refusesForwarded ? done(coordinatorStopping) : this.#updates.run(key, update, done),
       ...parts,
     });
 
@@ -157,6 +186,7 @@ export class Requests<Client> {
       nowMs: options.nowMs,
       timeoutMs: limits.requestTimeoutMs,
       fallbackRetries: this.#fallbackRetries,
+      searches: this.#searches,
       fullDisks: options.fullDisks,
       lingeringMax: Math.min(limits.lingeringMax, limits.requestsMax >> 3),
       lingerMs: limits.lingerMs,
@@ -197,11 +227,51 @@ export class Requests<Client> {
   /**
    * Runs a conditional update on the member that coordinates the key. Not supported with atomic consistency.
    */
-  update(key: ByteRange, update: ConditionalUpdate, done: (outcome: UpdateOutcome) => void): void {
-    const { self } = this.#options;
-    const member = this.#updates.coordinatorOf(key) ?? self;
-    if (member === self) this.#updates.run(key, update, done);
-    else this.updateForwarder.forward(member, key, update, done);
+  update(key: ByteRange, update: ConditionalUpdate, done: UpdateDone): void {
+    const route = this.#options.router.enter(key);
+    if (route === undefined) this.#holdUpdate(key, update, done);
+    else this.#sendUpdate(route, key, update, done);
+  }
+
+  #sendUpdate(route: Route, key: ByteRange, update: ConditionalUpdate, done: UpdateDone): void {
+    const { self, router } = this.#options;
+    const ended = (outcome: UpdateOutcome) => {
+      done(outcome);
+      router.leave(route);
+    };
+    if (route.member === self) this.#updates.run(key, update, ended);
+    else this.updateForwarder.forward(route.member, key, update, ended);
+  }
+
+  /** Keeps a copy of an update until its key has a coordinator again. */
+  #holdUpdate(givenKey: ByteRange, given: ConditionalUpdate, done: UpdateDone): void {
+    const held = this.#held;
+    const bytes = valueBytesOf(given);
+    if (!held.take(bytes)) {
+      done(tooManyHeldBytes(held.max));
+      return;
+    }
+    const [key, update] = [copyOfRange(givenKey), copyOfUpdate(given)];
+    this.#options.router.wait({
+      key,
+      start: (route) => {
+        held.give(bytes);
+        this.#sendUpdate(route, key, update, done);
+      },
+      fail: (failure) => {
+        held.give(bytes);
+        done(failure);
+      },
+    });
+  }
+
+  /**
+   * Rejects the updates that other members forward from now on, and returns whether all earlier ones have
+   * ended. After a handover, only members with an older link protocol still forward any.
+   */
+  endUpdates(): boolean {
+    this.#refusesForwarded = true;
+    return this.#updates.count === 0;
   }
 
   /** Queues a key for read repair, because its replicas differ or one is corrupt. */
@@ -218,21 +288,21 @@ export class Requests<Client> {
     else this.#pending.onPutAck(member, ref, partition, isOk, existed, (flags & flagUncertain) !== 0);
   }
 
-  /** Handles a vnode's reply to a get. `record` is undefined if the vnode could not read the key. */
-  onGetReply(
-    member: number,
-    ref: RequestRef,
-    partition: number,
-    isFound: boolean,
-    record: RecordView | undefined,
-  ): void {
+  /** Handles a vnode's reply to a get. */
+  onGetReply(member: number, ref: RequestRef, partition: number, flags: number, record: RecordView): void {
+    if (ref.slot >= firstSearchSlot) {
+      this.#searches.onReply(member, ref, flags, record);
+      return;
+    }
     const requests = ref.slot >= this.#firstOpenSlot ? this.#open : this.#pending;
-    requests.onGetReply(member, ref, partition, isFound, record);
+    const read = (flags & flagFailed) === 0 ? record : undefined;
+    requests.onGetReply(member, ref, partition, (flags & flagMissing) === 0, read);
   }
 
   memberDown(member: number): void {
     this.#pending.memberDown(member);
     this.#open.memberDown(member);
+    this.#searches.memberDown(member);
     this.updateForwarder.memberDown(member);
   }
 
@@ -243,6 +313,8 @@ export class Requests<Client> {
   tick(nowMs: number): void {
     this.#pending.tick(nowMs);
     this.#open.tick(nowMs);
+    this.#searches.tick(nowMs);
+    this.#options.router.tick(nowMs);
     this.#updates.tick(nowMs);
     this.updateForwarder.tick(nowMs);
     this.#repair.tick(nowMs);
@@ -250,7 +322,8 @@ export class Requests<Client> {
 
   /** The number of pending requests. */
   get waiting(): number {
-    return this.#pending.waiting + this.#open.waiting + this.updateForwarder.waiting;
+    const updates = this.updateForwarder.waiting + this.#options.router.waiting;
+    return this.#pending.waiting + this.#open.waiting + updates;
   }
 
   /** Returns name-value pairs for INFO and metrics. */
@@ -259,6 +332,7 @@ export class Requests<Client> {
       ['requests_waiting', this.waiting],
       ['late_replies', this.#pending.lateReplies + this.#open.lateReplies],
       ['requests_redirected_total', this.#fallbackRetries.retried],
+      ['key_searches_total', this.#searches.total],
       ['read_repairs_total', this.#repair.repaired],
       ['read_repairs_queued', this.#repair.queued],
       ['read_repairs_dropped_total', this.#repair.dropped],

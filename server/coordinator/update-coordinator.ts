@@ -2,11 +2,12 @@
  * Runs conditional updates for the keys that this node coordinates. Updates of one key run in arrival order,
  * and updates of different keys run concurrently. Each update reads the newest record from r members,
  * computes the new record, and writes it with a higher version to w members. A fallback only counts towards r
- * once no primary is left to reply, or after `hedgeMs` if one primary has replied.
+ * once no primary is left to reply, or after `hedgeMs` if one primary has replied. While records may be outside
+ * the key's replicas, or if too few replicas can read the key, the update searches all members instead.
  *
  * A plain put through another node may arrive between the read and the write. The write with the higher
  * version then wins, as with any two puts. A fallback can stand in for a member whose disk is full, but not
- * for a member that goes down during the update. An update that fails before its write starts definitely had
+ * for a member that goes down during the write. An update that fails before its write starts definitely had
  * no effect.
  */
 import type { ByteRange } from '../byte-range.js';
@@ -15,8 +16,15 @@ import { PreferenceList } from '../ring/index.js';
 import { copyOfRecord, type HybridClock, type RecordView } from '../storage/index.js';
 import { compareRecords, copyOfRange } from '../storage/record.js';
 import type { VnodeCommands } from '../vnode/index.js';
-import { applyUpdate, type ConditionalUpdate, type UpdateOutcome } from './conditional-update.js';
+import {
+  applyUpdate,
+  type ConditionalUpdate,
+  copyOfUpdate,
+  type UpdateOutcome,
+  valueBytesOf,
+} from './conditional-update.js';
 import { type FullDisks, readsOverlap } from './full-disks.js';
+import type { KeySearches } from './key-search.js';
 import type { HeldBytes, OpenRequest, OpenRequests } from './open-requests.js';
 import { replicasMax } from './quorum.js';
 import {
@@ -31,7 +39,7 @@ import {
   clockBehind,
   maybeDone,
   notDone,
-  primaryUnread,
+  tooFewReachable,
   tooFewReplies,
   tooManyHeldBytes,
   tooManyRequests,
@@ -43,6 +51,9 @@ export interface UpdateCoordinatorOptions extends MemberView {
   readonly held: HeldBytes;
   readonly messages: ReplicaMessages;
   readonly fullDisks: FullDisks;
+  readonly searches: KeySearches;
+  /** See Handover.isSettled. */
+  readonly isSettled: () => boolean;
   readonly clock: HybridClock;
   readonly rings: RingHolder;
   /** If true, only primaries count. */
@@ -76,20 +87,17 @@ interface KeyQueue {
 export class UpdateCoordinator {
   readonly #options: UpdateCoordinatorOptions;
   readonly #queues = new Map<string, KeyQueue>();
-  readonly #list = new PreferenceList(replicasMax);
+  readonly #groups: UpdateGroups;
   #count = 0;
 
   constructor(options: UpdateCoordinatorOptions) {
     this.#options = options;
+    this.#groups = new UpdateGroups(options);
   }
 
-  /**
-   * Returns the member that coordinates a key's updates, or undefined if none is reachable. Nodes that agree
-   * on who is up choose the same member.
-   */
-  coordinatorOf(key: ByteRange): number | undefined {
-    this.#select(key);
-    return this.#list.count === 0 ? undefined : this.#list.members[0];
+  /** The number of queued and running updates. */
+  get count(): number {
+    return this.#count;
   }
 
   /**
@@ -98,15 +106,14 @@ export class UpdateCoordinator {
    */
   run(key: ByteRange, update: ConditionalUpdate, done: (outcome: UpdateOutcome) => void): void {
     const { held, updatesMax, nowMs, timeoutMs } = this.#options;
-    const { value } = update;
-    const bytes = value === undefined ? 0 : value.end - value.start;
+    const bytes = valueBytesOf(update);
     if (this.#count >= updatesMax) done(tooManyRequests(updatesMax));
     else if (!held.take(bytes)) done(tooManyHeldBytes(held.max));
     else {
       this.#count++;
       this.#enqueue({
         key: copyOfRange(key),
-        update: value === undefined ? update : { ...update, value: copyOfRange(value) },
+        update: copyOfUpdate(update),
         deadlineMs: nowMs() + timeoutMs,
         done: (outcome) => {
           this.#count--;
@@ -157,21 +164,24 @@ export class UpdateCoordinator {
     if (!queue.isRunning && queue.updates.length === 0) this.#queues.delete(name);
   }
 
-  #begin({ done, ...queued }: QueuedUpdate, onEnd: () => void): void {
+  #begin(queued: QueuedUpdate, onEnd: () => void): void {
+    new RunningUpdate(this.#options, this.#groups, queued, onEnd);
+  }
+}
+
+/** Chooses the vnodes for each phase of an update, from the ring and the members that are up at that time. */
+class UpdateGroups {
+  readonly #options: UpdateCoordinatorOptions;
+  readonly #list = new PreferenceList(replicasMax);
+
+  constructor(options: UpdateCoordinatorOptions) {
+    this.#options = options;
+  }
+
+  of(key: ByteRange, phase: 'r' | 'w'): ReplicaGroup {
     const { quorum, distinctOwners } = this.#options.rings.current;
-    const position = this.#select(queued.key);
-    const possible = distinctOwners[position]!;
-    const groupOf = (needed: number) => votingGroups([this.#list], () => Math.min(needed, possible))[0]!;
-    new RunningUpdate(this.#options, {
-      ...queued,
-      readers: groupOf(quorum.r),
-      writers: groupOf(quorum.w),
-      writersWithout: (writers, full) => this.#writersWithout(queued.key, writers, full),
-      done: (outcome) => {
-        done(outcome);
-        onEnd();
-      },
-    });
+    const needed = Math.min(quorum[phase], distinctOwners[this.#select(key)]!);
+    return votingGroups([this.#list], () => needed)[0]!;
   }
 
   /**
@@ -179,7 +189,7 @@ export class UpdateCoordinator {
    * `needed` members, so all of them must acknowledge. Returns undefined if there are too few fallbacks or
    * reads could miss the write (see full-disks.ts).
    */
-  #writersWithout(
+  writersWithout(
     key: ByteRange,
     { voters, needed }: ReplicaGroup,
     full: readonly number[],
@@ -210,22 +220,20 @@ export class UpdateCoordinator {
   }
 }
 
-interface UpdateStart extends QueuedUpdate {
-  readonly readers: ReplicaGroup;
-  readonly writers: ReplicaGroup;
-  writersWithout(writers: ReplicaGroup, full: readonly number[]): ReplicaGroup | undefined;
-}
-
 class RunningUpdate implements OpenRequest {
   readonly deadlineMs: number;
   readonly #options: UpdateCoordinatorOptions;
-  readonly #start: UpdateStart;
+  readonly #groups: UpdateGroups;
+  readonly #start: QueuedUpdate;
+  readonly #onEnd: () => void;
   readonly #ref: RequestRef;
   readonly #reads: ReplicaRound;
   readonly #hedgeAtMs: number;
+  #phase: 'reading' | 'searching' | 'writing' | 'ended' = 'reading';
   /** True once the read has stopped waiting for slow primaries. */
   #isHedged = false;
   /** Set when the write phase starts. */
+  #writers: ReplicaGroup | undefined;
   #writes: ReplicaRound | undefined;
   #newest: RecordView | undefined;
   /** The size of the values that this update holds: the newest record read, and the record to write. */
@@ -233,22 +241,29 @@ class RunningUpdate implements OpenRequest {
   #record: RecordView | undefined;
   #returned: Buffer | undefined;
   #isRerouted = false;
-  #isEnded = false;
 
-  constructor(options: UpdateCoordinatorOptions, start: UpdateStart) {
+  constructor(
+    options: UpdateCoordinatorOptions,
+    groups: UpdateGroups,
+    start: QueuedUpdate,
+    onEnd: () => void,
+  ) {
     this.#options = options;
+    this.#groups = groups;
     this.#start = start;
+    this.#onEnd = onEnd;
     this.deadlineMs = start.deadlineMs;
     this.#hedgeAtMs = options.nowMs() + options.hedgeMs;
-    this.#reads = new ReplicaRound([start.readers]);
+    this.#reads = new ReplicaRound([groups.of(start.key, 'r')]);
     this.#ref = options.open.open(this);
-    this.#read(this.#reads.in('failed'));
+    // Without any read, no quorum can be reached, so `#check` starts the search.
+    if (options.isSettled()) this.#read(this.#reads.in('failed'));
     this.#check();
   }
 
   onGetReply(member: number, partition: number, isFound: boolean, record: RecordView | undefined): boolean {
     const vnode = this.#reads.awaited(member, partition);
-    if (vnode === undefined || this.#writes !== undefined) return false;
+    if (vnode === undefined || this.#phase !== 'reading') return false;
     const isKept = record !== undefined && (!isFound || this.#keep(record));
     if (isKept) this.#reads.markReplied(vnode);
     else this.#reads.markFailed(vnode);
@@ -268,12 +283,12 @@ class RunningUpdate implements OpenRequest {
 
   memberUp(member: number): void {
     const failed = (this.#writes ?? this.#reads).in('failed').filter((vnode) => vnode.member === member);
-    if (this.#writes === undefined) this.#read(failed);
-    else this.#write(this.#writes, failed);
+    if (this.#phase === 'reading') this.#read(failed);
+    else if (this.#writes !== undefined) this.#write(this.#writes, failed);
   }
 
   tick(nowMs: number): void {
-    if (this.#isHedged || this.#writes !== undefined || nowMs < this.#hedgeAtMs) return;
+    if (this.#isHedged || this.#phase !== 'reading' || nowMs < this.#hedgeAtMs) return;
     if (!this.#reads.hasPrimary) return;
     this.#isHedged = true;
     this.#check();
@@ -303,19 +318,37 @@ class RunningUpdate implements OpenRequest {
   }
 
   #check(): void {
-    if (this.#isEnded) return;
-    const round = this.#writes ?? this.#reads;
-    if (!round.hasQuorum) {
-      if (!round.canReachQuorum && !this.#reroute()) this.#fail();
-    } else if (this.#writes === undefined) {
-      if (!this.#isHedged && this.#reads.restsOnFallbacks) return;
-      if (this.#newest === undefined && this.#reads.isPrimaryUnread)
-        this.#end(notDone('unavailable', primaryUnread));
+    if (this.#phase === 'reading') this.#checkReads(this.#reads);
+    else if (this.#phase === 'writing') this.#checkWrites(this.#writes!);
+  }
+
+  #checkReads(reads: ReplicaRound): void {
+    if (!reads.hasQuorum) {
+      if (!reads.canReachQuorum) this.#search();
+    } else if (this.#isHedged || !reads.restsOnFallbacks) {
+      // A member that knows of a change reports it before it replies, so this has to be checked after the read.
+      const isDoubtful = !this.#options.isSettled() || (this.#newest === undefined && reads.isPrimaryUnread);
+      if (isDoubtful) this.#search();
       else this.#decide();
-    } else {
-      const { version } = this.#record!;
-      this.#end({ kind: 'done', isStored: true, returned: this.#returned, version });
     }
+  }
+
+  #checkWrites(writes: ReplicaRound): void {
+    if (writes.hasQuorum)
+      this.#end({ kind: 'done', isStored: true, returned: this.#returned, version: this.#record!.version });
+    else if (!writes.canReachQuorum && !this.#reroute()) this.#fail();
+  }
+
+  #search(): void {
+    const { searches, rings, isStrict, held } = this.#options;
+    const { key, deadlineMs } = this.#start;
+    this.#phase = 'searching';
+    searches.find({ key, needed: rings.current.quorum.r, isStrict, deadlineMs }, (outcome) => {
+      if (this.#phase !== 'searching') return;
+      if (outcome.kind === 'unread') this.#end(notDone('unavailable', outcome.cause));
+      else if (outcome.record === undefined || this.#keep(outcome.record)) this.#decide();
+      else this.#end(tooManyHeldBytes(held.max));
+    });
   }
 
   #decide(): void {
@@ -343,10 +376,15 @@ class RunningUpdate implements OpenRequest {
       this.#end(clockBehind());
       return;
     }
+    const writers = this.#groups.of(this.#start.key, 'w');
+    if (writers.voters.length < writers.needed) {
+      this.#end(tooFewReachable(writers.voters.length, writers.needed, 'members'));
+      return;
+    }
     clock.next(record.version, 0);
     this.#record = record;
     this.#returned = returned;
-    this.#beginWrite(this.#start.writers);
+    this.#beginWrite(writers);
   }
 
   /**
@@ -357,7 +395,7 @@ class RunningUpdate implements OpenRequest {
     if (this.#writes === undefined || this.#isRerouted) return false;
     const failed = failedMembers(this.#writes);
     if (!failed.every((member) => this.#options.fullDisks.has(member))) return false;
-    const writers = this.#start.writersWithout(this.#start.writers, failed);
+    const writers = this.#groups.writersWithout(this.#start.key, this.#writers!, failed);
     if (writers === undefined) return false;
     this.#isRerouted = true;
     this.#beginWrite(writers);
@@ -366,6 +404,8 @@ class RunningUpdate implements OpenRequest {
 
   #beginWrite(writers: ReplicaGroup): void {
     const writes = new ReplicaRound([writers]);
+    this.#phase = 'writing';
+    this.#writers = writers;
     this.#writes = writes;
     this.#write(writes, writes.in('failed'));
     this.#check();
@@ -388,10 +428,11 @@ class RunningUpdate implements OpenRequest {
   }
 
   #end(outcome: UpdateOutcome): void {
-    this.#isEnded = true;
+    this.#phase = 'ended';
     this.#options.open.close(this.#ref);
     this.#options.held.give(this.#heldBytes);
     this.#start.done(outcome);
+    this.#onEnd();
   }
 }
 

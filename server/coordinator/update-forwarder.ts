@@ -3,7 +3,7 @@
  * members forward to this node. The update and its outcome are one message each.
  *
  * Invariant: an update is forwarded at most once. The receiver runs the update even if its ring names a
- * different coordinator. If the coordinator goes down or times out, the update may have been applied.
+ * different coordinator, because the senders take turns (handover.ts). If the coordinator goes down or times out, the update may have been applied.
  */
 import type { ByteRange } from '../byte-range.js';
 import {

@@ -290,6 +290,17 @@ export class Handoff {
     });
   }
 
+  /** Whether this node holds records that their owner may lack, counting only the owners that `isWanted`. */
+  hasRecordsFor(isWanted: (owner: NodeName) => boolean): boolean {
+    const { self, vnodes } = this.#options;
+    return vnodes.running().some(({ position, storage, hasHints }) => {
+      const owner = this.#ring.ownerOf(position);
+      if (owner === self || storage.isEmpty() || !isWanted(owner)) return false;
+      if (hasHints || !this.#isNextOwner(position)) return true;
+      return this.#transfers.outgoing.some(({ options }) => options.position === position);
+    });
+  }
+
   /** Returns this node's incoming, outgoing and queued transfers. */
   transfers(): TransferStatus[] {
     const { self, nowMs, vnodes } = this.#options;

@@ -71,7 +71,7 @@ export {
   type PlanResult,
   planChanges,
 } from './plan.js';
-export { abortResize } from './resize.js';
+export { isFilledFrom, abortResize } from './resize.js';
 export { type RingDisk, RingFiles } from './ring-file.js';
 export {
   isRingReady,

@@ -6,7 +6,9 @@ import { AdminService } from '../admin/admin-service.js';
 import { type JoinResult, joinOfferText, joinResult } from '../admin/join.js';
 import { PeerRequests, type SendRequest } from '../admin/peer-requests.js';
 import { RepairVerbs } from '../admin/repair-verbs.js';
+import { sharedSettingsOf } from '../admin/shared-settings.js';
 import { TransferVerbs } from '../admin/transfer-verbs.js';
+import type { Handover } from '../coordinator/index.js';
 import type { Environment, JoinPlace } from '../environment.js';
 import type { Handoff } from '../handoff/index.js';
 import {
@@ -27,10 +29,11 @@ import { MemberRegistry } from '../peers/member-registry.js';
 import type { Peer } from '../peers/peer.js';
 import { PeerLinks } from '../peers/peer-links.js';
 import { ServedRing } from '../peers/served-ring.js';
-import { type LinkMessage, linkProtocolOldest, linkProtocolVersion, messageKind } from '../protocol/index.js';
+import { handoverSince, type LinkMessage, linkProtocolOldest, linkProtocolVersion, messageKind } from '../protocol/index.js';
 import { encodeRing, type NodeName } from '../ring/index.js';
 import { CatchUp } from './catch-up.js';
 import { ClusterMembership, type ClusterSaver } from './cluster-membership.js';
+import { MemberSettings } from './member-settings.js';
 
 interface NodeClusterOptions {
   node: NodeOptions;
@@ -44,8 +47,9 @@ interface NodeClusterOptions {
   onDown(member: number): void;
   /** Called when the served ring or any other part of the cluster state has changed. */
   onChange(): void;
-  /** Only called after the node has been fully constructed. */
+  /** These two are only called after the node has been fully constructed. */
   handoff(): Handoff;
+  handover(): Handover;
 }
 
 export class NodeCluster {
@@ -58,6 +62,7 @@ export class NodeCluster {
   readonly #membership: ClusterMembership;
   readonly #peerRequests: PeerRequests;
   readonly #catchUp: CatchUp;
+  readonly #settings: MemberSettings;
   #isRejoining = false;
   #hasWarnedOfOldData = false;
 
@@ -68,6 +73,9 @@ export class NodeCluster {
     this.registry = new MemberRegistry(name);
     this.served = new ServedRing({ self: name, state, quorum, registry: this.registry });
     this.links = this.#createLinks();
+    const { environment } = options;
+    const own = sharedSettingsOf(options.node, environment.vnodeCommands);
+    this.#settings = new MemberSettings({ own, links: this.links, registry: this.registry, environment });
     this.#membership = this.#createMembership();
     this.#peerRequests = this.#createPeerRequests();
     this.admin = this.#createAdmin();
@@ -102,12 +110,14 @@ export class NodeCluster {
       onLaterIncarnation: (from, incarnation) => this.#onLaterIncarnation(from, incarnation),
       onRingEpoch: (from, epoch) =>
         this.#membership.onRingEpoch(from, epoch === ringEpoch(this.state.decision)),
+      onHandover: () => this.#options.handover().update(),
       onIncomingChanged: () => this.#membership.linkPeers(),
       onOpened: (member) => {
         this.#membership.onOpened(member);
         this.links.framesTo(member).ringEpoch(this.served.ring.epoch);
       },
       onUp: (member) => {
+        this.#settings.memberUp(member);
         this.#peerRequests.memberUp(member);
         onUp(member);
       },
@@ -127,7 +137,7 @@ export class NodeCluster {
       registry: this.registry,
       links: this.links,
       environment,
-      isDrained: () => handoff().isDrained,
+      isDrained: () => handoff().isDrained && this.#isHandedOver,
       maySend: () => !saver.isBehind,
       rejoin: (place) => this.#rejoin(place),
       onFormerCluster: (clusterId) => {
@@ -170,6 +180,7 @@ export class NodeCluster {
       isUp: (name) => this.#isUp(name),
       isDiskFull: (name) => this.registry.isDiskFull[this.registry.numberOf(name)] === 1,
       closedBecause: () => this.served.closedBecause,
+      settingDifferences: () => this.#settings.differences(),
       whyDown: (name) => this.links.peerOf(this.registry.numberOf(name))?.closedBecause,
       isSaved: () => !saver.isBehind,
       join: (place, done) => this.join(place, done),
@@ -205,7 +216,28 @@ export class NodeCluster {
     }
     const { owners, transitions } = this.state.decision;
     const isNew = !owners.includes(this.name) && transitions.some(({ nextOwner }) => nextOwner === this.name);
-    return isNew ? 'the node has not received its partitions yet' : this.#catchUp.missingBecause;
+    if (isNew) return 'the node has not received its partitions yet';
+    const { isStarting } = this.#options.handover();
+    return (
+      this.#catchUp.missingBecause ?? (isStarting ? 'the other members do not use the node yet' : undefined)
+    );
+  }
+
+  /**
+   * The numbers of the members that may hold records of this cluster. A joining node may have been admitted
+   * without this node's knowledge, but one with an older link protocol would also return its own records.
+   */
+  get holders(): number[] {
+    const numberOf = (name: NodeName) => this.registry.numberOf(name);
+    const joining = membersWith(this.state, 'joining')
+      .map(numberOf)
+      .filter((member) => (this.links.peerOf(member)?.protocolVersion ?? 0) >= handoverSince);
+    return [...new Set([...this.served.ring.members.map(numberOf), ...joining])];
+  }
+
+  /** Whether the handover for the newest ring is complete. The served ring lags while a state is applied. */
+  get #isHandedOver(): boolean {
+    return this.served.ring.epoch === ringEpoch(this.state.decision) && this.#options.handover().isComplete;
   }
 
   /** Whether enough members, including this node, are reachable to form a quorum. */
@@ -255,13 +287,13 @@ export class NodeCluster {
    * once with the result. The cluster's decision arrives later by gossip.
    */
   join(place: JoinPlace, done: (result: JoinResult) => void, isStarting = false): void {
-    const { environment, node } = this.#options;
+    const { environment } = this.#options;
     environment.fetchJoinOffer(place, (offer) => {
       const { linksUseTls = false } = environment;
       const context = {
         own: this.state,
         self: this.name,
-        n: node.quorum.n,
+        settings: this.#settings.own,
         linksUseTls,
         place: `${place.host}:${place.port}`,
         isStarting,
@@ -341,7 +373,8 @@ export class NodeCluster {
   joinOfferText(): string {
     const up = this.registry.allUp().map((member) => this.registry.nameOf(member));
     const { saver, node, environment } = this.#options;
-    const offer = { node: this.name, n: node.quorum.n, up, tls: environment.linksUseTls === true };
+    const tls = environment.linksUseTls === true;
+    const offer = { node: this.name, n: node.quorum.n, settings: this.#settings.own, up, tls };
     return joinOfferText(offer, saver.isBehind ? saver.saved : this.state);
   }
 
@@ -367,6 +400,8 @@ export class NodeCluster {
         const ref = { slot: message.slot, generation: message.generation };
         return this.admin.onRequest(message.text, (text) => this.links.framesTo(member).peerReply(ref, text));
       }
+      case messageKind.settings:
+        return this.#settings.onMessage(peer, message.text);
       case messageKind.peerReply:
         this.#peerRequests.onReply(member, message, message.text);
         return true;

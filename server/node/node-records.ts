@@ -7,7 +7,7 @@
 import { rangeOf } from '../byte-range.js';
 import type { Environment } from '../environment.js';
 import type { Handoff } from '../handoff/index.js';
-import { futureOwners, isRingReady } from '../membership/index.js';
+import { futureOwners, isComplete, isFilledFrom, isRingReady } from '../membership/index.js';
 import type { LinkMessage } from '../protocol/index.js';
 import { type NodeName, positionOf, ringSizeOf } from '../ring/index.js';
 import type { RecordView } from '../storage/index.js';
@@ -87,6 +87,21 @@ export class NodeRecords {
   /** How many replicas every record on this node has. */
   get copies(): number {
     return this.#backfill.copies;
+  }
+
+  /**
+   * Whether a read of a key's replicas might miss a record because of this node. Records for an owner that is
+   * not `isUp` do not count, because reads then go to the fallback that holds them.
+   */
+  hasStrayRecords(isUp: (owner: NodeName) => boolean): boolean {
+    if (this.#backfill.isBusy || this.#retired.size > 0 || this.#handoff.hasRecordsFor(isUp)) return true;
+    // Once a partition has arrived, other members may use its next owner before this node hears of the switch.
+    const state = this.#options.state();
+    const { owners, transitions, resize } = state.decision;
+    const { self } = this.#options;
+    if (resize !== undefined)
+      return owners.some((owner, position) => owner === self && isFilledFrom(state, position, resize));
+    return transitions.some((transition) => transition.owner === self && isComplete(state, transition));
   }
 
   /** Sets the cluster's new number of replicas. */

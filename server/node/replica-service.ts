@@ -13,20 +13,23 @@ import {
   flagDiskFull,
   flagExisted,
   flagFailed,
-  flagMissing,
+  flagRefilling,
+  flagSearch,
   flagVersionOnly,
   type LinkMessage,
   messageKind,
   type RequestRef,
 } from '../protocol/index.js';
 import { isPartitionId } from '../ring/index.js';
-import { emptyRecordView, type HybridClock, type RecordView } from '../storage/index.js';
+import { copyOfRecord, emptyRecordView, type HybridClock, type RecordView } from '../storage/index.js';
+import { compareRecords } from '../storage/record.js';
 import {
   appliedExisted,
   type GatedReplies,
   type NodeVnodes,
   readFailed,
   readFound,
+  readMissing,
   readNotDurable,
   readReplyFlags,
   refused,
@@ -122,8 +125,7 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
   }
 
   #takeGetReply(member: number, ref: RequestRef, partition: number, flags: number, record: RecordView): void {
-    const found = (flags & flagFailed) === 0 ? record : undefined;
-    this.#options.requests().onGetReply(member, ref, partition, (flags & flagMissing) === 0, found);
+    this.#options.requests().onGetReply(member, ref, partition, flags, record);
   }
 
   #onVotePut(
@@ -196,6 +198,10 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
   }
 
   #onGet(member: number, ref: RequestRef, partition: number, key: ByteRange, getFlags: number): void {
+    if ((getFlags & flagSearch) !== 0) {
+      this.#onSearch(member, ref, partition, key);
+      return;
+    }
     const { vnodes } = this.#options;
     const record = this.#record;
     let outcome = vnodes.at(partition).read(key.bytes, key.start, key.end, record);
@@ -205,6 +211,30 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     if ((getFlags & flagVersionOnly) !== 0) record.valueEnd = record.valueStart;
     if (outcome >= readNotDurable) vnodes.gate!.holdGetReply(member, ref, partition, flags, record);
     else this.getReply(member, ref, partition, flags, outcome === readFound ? record : noRecord);
+  }
+
+  /** Replies with the newest record in any vnode; see coordinator/key-search.ts. */
+  #onSearch(member: number, ref: RequestRef, partition: number, key: ByteRange): void {
+    const { vnodes, served } = this.#options;
+    let newest: RecordView | undefined;
+    let refilling = 0;
+    let isDurable = true;
+    // The records of a node that has not been admitted yet are not the cluster's.
+    for (const vnode of served.ring.epoch === 0 ? [] : vnodes.ofKey(key)) {
+      const outcome = vnode.readStored(key.bytes, key.start, key.end, this.#record);
+      if (outcome === readFailed) {
+        this.getReply(member, ref, partition, flagFailed, noRecord);
+        return;
+      }
+      if (vnode.refillingSinceMs !== 0) refilling = flagRefilling;
+      if (outcome >= readNotDurable) isDurable = false;
+      if ((outcome & readFound) !== 0 && compareRecords(this.#record, newest) > 0)
+        newest = copyOfRecord(this.#record);
+    }
+    const record = newest ?? noRecord;
+    const flags = readReplyFlags(newest === undefined ? readMissing : readFound, record) | refilling;
+    if (isDurable) this.getReply(member, ref, partition, flags, record);
+    else vnodes.gate!.holdGetReply(member, ref, partition, flags, record);
   }
 }
 

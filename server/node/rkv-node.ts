@@ -36,6 +36,7 @@ import { ClusterSaver } from './cluster-membership.js';
 import { NodeCluster } from './node-cluster.js';
 import { NodeCoverage } from './node-coverage.js';
 import { NodeDisk } from './node-disk.js';
+import { NodeHandover } from './node-handover.js';
 import { NodeRecords } from './node-records.js';
 import { ReplicaService } from './replica-service.js';
 import { RequestLoad } from './request-load.js';
@@ -53,6 +54,7 @@ export class RkvNode implements NodeView {
   readonly #saver: ClusterSaver;
   readonly #cluster: NodeCluster;
   readonly #records: NodeRecords;
+  readonly #roles: NodeHandover;
   readonly #replicas: ReplicaService;
   readonly #requests: Requests<ClientSession>;
   readonly #coverage: NodeCoverage;
@@ -81,6 +83,14 @@ export class RkvNode implements NodeView {
     this.#saver = new ClusterSaver(environment, state);
     this.#cluster = this.#createCluster();
     this.#records = this.#createRecords();
+    this.#roles = new NodeHandover({
+      node: options,
+      limits: this.#limits,
+      environment,
+      cluster: this.#cluster,
+      records: this.#records,
+      gate: this.#vnodes.gate,
+    });
     this.#replicas = this.#createReplicas();
     this.#requests = this.#createRequests();
     this.#coverage = this.#createCoverage();
@@ -131,16 +141,19 @@ export class RkvNode implements NodeView {
       saver: this.#saver,
       onMessage: (peer, message) => this.#onMessage(peer, message),
       onUp: (member) => {
+        this.#roles.memberUp(member);
         this.#requests.memberUp(member);
         this.#records.memberUp(nameOf(member));
       },
       onDown: (member) => {
+        this.#roles.handover.update();
         this.#requests.memberDown(member);
         this.#coverage.memberDown(member);
         this.#records.handoff.memberDown(nameOf(member));
       },
       onChange: () => this.#clusterChanged(),
       handoff: () => this.#records.handoff,
+      handover: () => this.#roles.handover,
     });
   }
 
@@ -179,7 +192,7 @@ export class RkvNode implements NodeView {
       isMisrouted: (member, partition) =>
         member !== selfNumber &&
         !served.owns(partition) &&
-        links.peerOf(member)?.ringEpoch !== this.ring.epoch,
+        links.peerOf(member)?.incoming?.ringEpoch !== this.ring.epoch,
     });
   }
 
@@ -190,7 +203,11 @@ export class RkvNode implements NodeView {
     return new Requests<ClientSession>({
       self: selfNumber,
       rings: served,
-      isUp: registry.isUp,
+      isUp: registry.takesRequests,
+      isLinked: registry.isUp,
+      holders: () => this.#cluster.holders,
+      router: this.#roles.router,
+      isSettled: () => this.#roles.handover.isSettled,
       fullDisks: new FullDisks(registry.isDiskFull, (member) => registry.nameOf(member)),
       consistency: this.#consistency,
       vnodes: this.#vnodes,
@@ -393,6 +410,7 @@ export class RkvNode implements NodeView {
     this.#disk.tick(nowMs, this.#wallMs);
     this.#saver.tick(nowMs);
     this.#records.tick(nowMs);
+    this.#roles.handover.tick();
   }
 
   /** Sends the output of recent events. The node schedules this with `requestFlush`. */
@@ -413,6 +431,16 @@ export class RkvNode implements NodeView {
   /** See ClientConnections.drain. */
   drain(): boolean {
     return this.#clients.drain();
+  }
+
+  /**
+   * Tells the other members that this node is shutting down. Returns true once they have stopped using it, and
+   * have the replies to all that they sent. Call this repeatedly, after `drain`.
+   */
+  handOver(): boolean {
+    const { handover } = this.#roles;
+    handover.stop();
+    return handover.isComplete && this.#requests.endUpdates();
   }
 
   /** Closes all connections. */
@@ -475,6 +503,7 @@ export class RkvNode implements NodeView {
     // file, the next start would mistake the ring file for an old copy.
     this.#disk.inCluster(clusterId, this.#saver.isBehind ? 0 : ringEpoch(decision));
     this.#records.ringChanged();
+    this.#roles.handover.update();
   }
 
   /** Called at the start of every event. */

@@ -19,6 +19,8 @@ export const selfNumber = 0;
 export class MemberRegistry {
   /** Indexed by member number: 1 for this node and each member that is up. `PeerLinks` updates the array. */
   readonly isUp = new Uint8Array(memberNumbersMax);
+  /** Like `isUp`, but 0 for other members that are shutting down. `Handover` updates the array. */
+  readonly takesRequests = new Uint8Array(memberNumbersMax);
   /** 1 for each member, this node included, whose disk was full when it last reported. */
   readonly isDiskFull = new Uint8Array(memberNumbersMax);
   readonly #names: NodeName[] = [];

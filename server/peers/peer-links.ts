@@ -74,6 +74,8 @@ interface PeerLinksOptions {
   onRepeatedIncarnation(member: NodeName, incarnation: number): void;
   /** Called when a node announces the ring epoch that its requests will use from now on. */
   onRingEpoch(from: NodeName, epoch: number): void;
+  /** Called when a node has sent a handover report, which is in its `IncomingLink`. */
+  onHandover(): void;
   /** Called when the connection to a member has opened and only the hello has been sent. */
   onOpened(member: number): void;
   onUp(member: number): void;
@@ -332,8 +334,12 @@ export class PeerLinks {
         this.#detector.onHeartbeat(message, { link, peer, nowMs: this.#options.environment.nowMs() });
         return undefined;
       case messageKind.ringEpoch:
-        if (peer !== undefined) peer.ringEpoch = message.ringEpoch;
+        link.ringEpoch = message.ringEpoch;
         this.#options.onRingEpoch(link.name, message.ringEpoch);
+        return undefined;
+      case messageKind.handover:
+        link.handover = message.handover;
+        this.#options.onHandover();
         return undefined;
       case messageKind.gossip:
         this.#options.onGossip(link.name, message.digest, message.delta);
@@ -417,7 +423,7 @@ export class PeerLinks {
     const peer = member === undefined ? undefined : this.#byMember[member];
     if (member === undefined || peer === undefined) return;
     this.#otherLinks.delete(link);
-    const former = peer.incoming;
+    const { incoming: former, incarnation: formerIncarnation } = peer;
     if (peer.isUp && peer.incarnation !== link.incarnation) {
       // The process restarted before its old link was seen to close.
       peer.incoming = undefined;
@@ -433,6 +439,8 @@ export class PeerLinks {
     peer.incoming = link;
     peer.receivedMs = nowMs;
     peer.clockMs = undefined;
+    // The member is evidently running, so there is no reason to wait for the backoff.
+    if (link.incarnation !== formerIncarnation) peer.retryAtMs = nowMs;
     if (former !== undefined) this.#endIncoming(former);
     this.#checkUp(peer);
   }
@@ -487,7 +495,6 @@ export class PeerLinks {
       onUp(peer.member);
     } else {
       peer.downSinceMs = environment.nowMs();
-      peer.ringEpoch = 0;
       registry.isDiskFull[peer.member] = 0;
       environment.log({ level: 'warn', event: 'link-down', member, reason });
       onDown(peer.member);

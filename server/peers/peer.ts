@@ -4,7 +4,13 @@
  */
 import type { OutputPort } from '../environment.js';
 import type { MemberAddress } from '../membership/index.js';
-import { type Checksum, FrameReader, FrameWriter, linkProtocolOldest } from '../protocol/index.js';
+import {
+  type Checksum,
+  FrameReader,
+  FrameWriter,
+  type HandoverReport,
+  linkProtocolOldest,
+} from '../protocol/index.js';
 import type { NodeName } from '../ring/index.js';
 
 /**
@@ -42,8 +48,6 @@ export class Peer {
   receivedMs = 0;
   /** The peer's clock reading in its last heartbeat on this link, if there has been one. */
   clockMs: number | undefined;
-  /** The ring epoch that the peer's requests use, or 0 until the peer announces one. */
-  ringEpoch = 0;
   /** When the peer went down. The value is meaningless while the peer is up. */
   downSinceMs: number;
   /** When the next connection attempt may start, and the backoff after that. */
@@ -100,6 +104,12 @@ export class IncomingLink {
    * The other node's cluster ID, if it differs from this node's. That cluster may list this node as a member.
    */
   foreignCluster: string | undefined;
+  /**
+   * The ring epoch that the other node's requests use (0 until it announces one), and its last handover report.
+   * Both belong to the link, because the other node only repeats them on a new connection.
+   */
+  ringEpoch = 0;
+  handover: HandoverReport | undefined;
   /** When data was last received on this link. */
   receivedMs = 0;
   /** Everything still to arrive was sent after this time on this node's clock. Only tracked for members. */

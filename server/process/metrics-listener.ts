@@ -150,6 +150,7 @@ export const metricMeanings: Readonly<Record<string, ReturnType<typeof counter>>
   requests_redirected_total: counter(
     'Replica requests sent to a fallback because a member was down, slow or full',
   ),
+  key_searches_total: counter('Reads that asked all members, because records were moving or being restored'),
   read_repairs_total: counter('Records sent to a replica because a read found it stale'),
   read_repairs_queued: gauge('Read repairs waiting to be sent'),
   read_repairs_dropped_total: counter('Read repairs dropped because too many were waiting'),

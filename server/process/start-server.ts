@@ -3,6 +3,7 @@
  * starts the node once the members and their ports are known.
  */
 
+import { sharedSettingsOf } from '../admin/shared-settings.js';
 import { type Consistency, cappedQuorum, type Quorum, quorumProblem } from '../coordinator/index.js';
 import type { Environment, JoinPlace, LogEvent, SavedCluster } from '../environment.js';
 import { vnodeCommandsOf } from '../extensions/load-extension.js';
@@ -155,7 +156,10 @@ export interface RunningServer {
    * expires. Health checks report the node as not ready from the start of the call. Call this before `stop`.
    */
   drain(timeoutMs?: number): Promise<void>;
-  /** Closes all connections, releases the ports and makes all records durable. */
+  /**
+   * Closes all connections, releases the ports and makes all records durable. After `drain`, it first finishes
+   * what other members have sent to this server, and waits until they no longer use it.
+   */
   stop(): Promise<void>;
 }
 
@@ -187,8 +191,10 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   let ticker: NodeJS.Timeout | undefined;
   const listeners = await createListeners(options, () => node, log);
   let isStopped = false;
+  let isDrained = false;
   const stop = async () => {
     isStopped = true;
+    if (isDrained && node !== undefined) await handOver(node, log);
     clearInterval(ticker);
     listeners.metrics?.close();
     node?.close();
@@ -232,6 +238,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       // before they all route requests to the previously restarted member again.
       await untilTrue(() => node === undefined || !listeners.clients.hasServed, shutdownDelayMs);
       await drain(node, listeners, { timeoutMs, log });
+      isDrained = true;
     },
     stop,
   };
@@ -366,7 +373,7 @@ interface FoundCluster {
  * and `join` is set, the node joins the cluster of the servers listed there.
  */
 async function findCluster(
-  { name, cluster, storage, options, log }: NodeParts,
+  { name, cluster, storage, options, vnodeCommands, log }: NodeParts,
   fetchJoinOffer: Environment['fetchJoinOffer'],
 ): Promise<FoundCluster> {
   const { clusterId, ringSize, quorum, join = [] } = cluster;
@@ -387,7 +394,8 @@ async function findCluster(
       : withAddresses(known.state, members);
   if (directory !== undefined && known !== undefined)
     checkRingAge({ directory, name, state: own, data: storage, log });
-  const context = { own, self: name, n: quorum.n, linksUseTls: options.tls?.cluster === true };
+  const settings = sharedSettingsOf(cluster, vnodeCommands);
+  const context = { own, self: name, settings, linksUseTls: options.tls?.cluster === true };
   const state =
     join.length === 0 || !isAlone(own)
       ? own
@@ -425,6 +433,14 @@ async function drain(
   log({ level: isDone ? 'info' : 'warn', event, ms: Math.round(performance.now() - begunMs) });
   // Send pending messages to other members before the links close.
   node?.flush();
+}
+
+async function handOver(node: RkvNode, log: (event: LogEvent) => void): Promise<void> {
+  const begunMs = performance.now();
+  const isDone = await untilTrue(() => node.handOver(), drainTimeoutMs);
+  const event = isDone ? 'handover-done' : 'handover-given-up';
+  log({ level: isDone ? 'info' : 'warn', event, ms: Math.round(performance.now() - begunMs) });
+  node.flush();
 }
 
 /** Polls the condition every tick. Returns false on timeout. */

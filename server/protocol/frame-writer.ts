@@ -13,7 +13,11 @@ import {
   flagDiskFull,
   flagExpires,
   flagHeard,
+  flagSettled,
+  flagStarting,
+  flagStopping,
   flagTombstone,
+  type HandoverReport,
   type Hello,
   headerBytes,
   messageKind,
@@ -176,6 +180,16 @@ export class FrameWriter {
   ringEpoch(epoch: number): void {
     const ref = { slot: Math.floor(epoch / 2 ** 32), generation: epoch % 2 ** 32 };
     this.#header(messageKind.ringEpoch, 0, 0, ref, 0);
+  }
+
+  handover({ view, stage, isStarting, isStopping, isSettled }: HandoverReport): void {
+    const state = (isStarting ? flagStarting : 0) | (isStopping ? flagStopping : 0);
+    const flags = stage | state | (isSettled ? flagSettled : 0);
+    this.#header(messageKind.handover, flags, 0, { slot: 0, generation: view }, 0);
+  }
+
+  settings(text: string): void {
+    this.#text(messageKind.settings, noRequest, text);
   }
 
   /** Writes a gossip message. `digest` or `delta` may be empty. */

@@ -31,6 +31,9 @@
  *   gossip       digest length (4), delta length (4), digest, delta; either text may be empty
  *   peerRequest  length (4), text of a command for the receiver; slot and generation identify the request
  *   peerReply    length (4), text of the command's result
+ *   handover     no content. Flags holds the sender's stage and state, and generation holds its view
+ *                (coordinator/handover.ts).
+ *   settings     length (4), the sender's settings that must agree across members, as JSON
  *   transfer     content length (4), content. Flags holds the kind of transfer message, slot holds the
  *                transfer's number, and generation holds the sender's incarnation
  *                (transfer/transfer-message.ts).
@@ -55,8 +58,11 @@ import {
  *
  * 5  the oldest version that is still supported
  * 6  the hello carries the newest version and the receiver's last incarnation
+ * 7  handover and settings messages, and gets with `flagSearch`
  */
-export const linkProtocolVersion = 6;
+export const linkProtocolVersion = 7;
+/** The first link protocol with handover and settings messages. */
+export const handoverSince = 7;
 /**
  * The oldest link protocol that this node supports. A node that only supports older protocols is rejected, so
  * it must first be upgraded to an rkv version that supports both its protocol and this one.
@@ -79,6 +85,8 @@ export const messageKind = {
   voteGet: 18,
   update: 19,
   updateReply: 20,
+  handover: 21,
+  settings: 22,
   scan: 32,
   scanReply: 33,
 } as const;
@@ -109,6 +117,27 @@ export const flagHeard = 1;
 
 /** In get: the reply only needs the version, not the value. */
 export const flagVersionOnly = 16;
+/** In get: return the newest record in any vnode that may hold the key. Older nodes ignore this bit. */
+export const flagSearch = 1;
+/** In getReply, after `flagSearch`: one of those vnodes is still restoring its records. */
+export const flagRefilling = 64;
+
+/** In handover, above the two bits of the stage. */
+export const flagStarting = 4;
+export const flagStopping = 8;
+export const flagSettled = 16;
+
+/** A node's progress in handing over coordinator roles; see coordinator/handover.ts. */
+export interface HandoverReport {
+  /** A 32-bit hash of the ring and the members' states, as the sender sees them. */
+  readonly view: number;
+  /** From 0 to 3. */
+  readonly stage: number;
+  readonly isStarting: boolean;
+  readonly isStopping: boolean;
+  /** Whether the sender has finished the handover, and has handed off every record that it left behind. */
+  readonly isSettled: boolean;
+}
 
 /** In scan and scanReply: return only counts, without entries. */
 export const flagCounts = 1;
@@ -171,12 +200,24 @@ export class LinkMessage {
   /** Set for gossip. `digest` or `delta` may be empty. */
   digest = '';
   delta = '';
-  /** Set for peerRequest and peerReply. */
+  /** Set for peerRequest, peerReply and settings. */
   text = '';
 
   /** Only valid for a ringEpoch message. */
   get ringEpoch(): number {
     return (this.slot >>> 0) * 2 ** 32 + this.generation;
+  }
+
+  /** Only valid for a handover message. */
+  get handover(): HandoverReport {
+    const { flags, generation: view } = this;
+    return {
+      view,
+      stage: flags & 3,
+      isStarting: (flags & flagStarting) !== 0,
+      isStopping: (flags & flagStopping) !== 0,
+      isSettled: (flags & flagSettled) !== 0,
+    };
   }
 
   /** Parses the message at `body[at..end)`. Returns the offset of the next message, or `malformed`. */
@@ -217,11 +258,13 @@ export class LinkMessage {
       case messageKind.putAck:
       case messageKind.heartbeat:
       case messageKind.ringEpoch:
+      case messageKind.handover:
         return content;
       case messageKind.gossip:
         return this.#readGossip(body, content, end);
       case messageKind.peerRequest:
       case messageKind.peerReply:
+      case messageKind.settings:
         return this.#readText(body, content, end);
       case messageKind.hello:
         return this.#readHello(body, content, end);

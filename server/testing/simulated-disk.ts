@@ -186,6 +186,12 @@ export class SimulatedDisk implements NodeStore {
     this.#incarnation++;
   }
 
+  /** Simulates a clean shutdown, which syncs everything and stores the time of the node's newest version. */
+  close(latestVersionMs: number): void {
+    this.crash(this.#unsynced.length);
+    this.clockCeilingMs = latestVersionMs;
+  }
+
   #changed(operation: Operation): void {
     if (this.#failure !== undefined)
       throw new StorageError('storage-failed', this.#failure.message, { definite: true });

@@ -82,6 +82,12 @@ export class AckGate {
     return this.count >= this.#limits.heldRepliesMax || this.#heldBytes > this.#limits.heldBytesMax;
   }
 
+  /** Returns a function that tells whether the replies that are held now have been released. */
+  watchHeld(): () => boolean {
+    const end = this.#next;
+    return () => this.#first >= end;
+  }
+
   /** Holds the acknowledgement of a write that was just applied. The gate must not be full. */
   holdPutAck(member: number, ref: RequestRef, partition: number, flags: number): void {
     this.#hold(member, ref, partition, flags, undefined);

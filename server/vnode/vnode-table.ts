@@ -6,6 +6,7 @@
  * `VnodeTable` holds the vnodes of one ring by position. `NodeVnodes` holds all of them by partition ID,
  * because there are two rings during a resize.
  */
+import type { ByteRange } from '../byte-range.js';
 import { KeyPlacement, partitionId, positionOf, ringSizeOf } from '../ring/index.js';
 import type { StorageFactory } from '../storage/index.js';
 import type { AckGate } from './ack-gate.js';
@@ -131,6 +132,22 @@ export class NodeVnodes {
     for (let level = 0; level < this.#tables.length; level++)
       if (this.#tables[level]?.isEmpty === false) sizes.push(1 << level);
     return sizes;
+  }
+
+  /** Returns the existing vnodes of all rings that may hold a replica of a key. */
+  ofKey({ bytes, start, end }: ByteRange): Vnode[] {
+    const { copies = 1 } = this.#options;
+    const vnodes: Vnode[] = [];
+    for (const table of this.#tables) {
+      if (table === undefined) continue;
+      const { placement } = table;
+      const home = placement.position(bytes, start, end);
+      for (let step = 0; step < copies; step++) {
+        const vnode = table.existing((home + step) % placement.ringSize);
+        if (vnode !== undefined) vnodes.push(vnode);
+      }
+    }
+    return vnodes;
   }
 
   /** Returns the existing vnodes of all rings. */

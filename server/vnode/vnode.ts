@@ -106,7 +106,7 @@ export class Vnode {
    * Fills `out` if the key has a record, including a tombstone, and returns one of the `read...` outcomes.
    */
   read(key: Buffer, keyStart: number, keyEnd: number, out: RecordView): number {
-    const outcome = this.#read(key, keyStart, keyEnd, out);
+    const outcome = this.readStored(key, keyStart, keyEnd, out);
     return this.refillingSinceMs === 0 || this.#isRecent(outcome, out) ? outcome : readFailed;
   }
 
@@ -119,7 +119,8 @@ export class Vnode {
     return versionMs(record.version, record.versionOffset) > this.refillingSinceMs;
   }
 
-  #read(key: Buffer, keyStart: number, keyEnd: number, out: RecordView): number {
+  /** Like `read`, but reports what is stored even during a refill. */
+  readStored(key: Buffer, keyStart: number, keyEnd: number, out: RecordView): number {
     let outcome: number;
     try {
       outcome = this.storage.get(key, keyStart, keyEnd, out) ? readFound : readMissing;

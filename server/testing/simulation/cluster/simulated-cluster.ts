@@ -58,7 +58,7 @@ export interface SimulatedClusterOptions {
   /** Called when a node has saved its cluster state and may send it to other nodes. Requires disks. */
   readonly onClusterSaved?: (node: number) => void;
   /** Receives log events. By default they are collected in `logs`. */
-  readonly onLog?: (node: number, event: LogEvent) => void;
+  readonly onLog?: (node: number, event: LogEvent, atMs: number) => void;
 }
 
 const tickMs = 25;
@@ -196,6 +196,27 @@ export class SimulatedCluster {
     return this.#end(number, (disk) => disk?.crash(kept), this.disks.length === 0);
   }
 
+  /**
+   * Shuts a node down as `rkv server` does after its shutdown delay, and calls `done` when it has exited. Each
+   * step gives up after `patienceMs`.
+   */
+  stop(number: number, done: () => void, patienceMs = 6000): void {
+    const machine = this.machines[number]!;
+    const node = this.node(number);
+    const until = (isDone: () => boolean, next: () => void, endMs = this.nowMs + patienceMs) => {
+      if (isDone() || this.nowMs >= endMs) next();
+      else machine.later(tickMs, eventTag.tick, () => until(isDone, next, endMs));
+    };
+    const exit = () => {
+      this.#end(number, (disk) => disk?.close(node.latestVersionMs), this.disks.length === 0);
+      done();
+    };
+    until(
+      () => node.drain(),
+      () => until(() => node.handOver(), exit),
+    );
+  }
+
   /** Like `crash`, but also erases the disk. */
   wipe(number: number): boolean {
     if (this.machines[number]!.node !== undefined) this.truth.forget(number);
@@ -229,8 +250,26 @@ export class SimulatedCluster {
     return true;
   }
 
-  /** Starts a stopped node from the data on its disk, if it has one. */
-  restart(number: number): void {
+  /** Replaces a node that is alone with an empty one that has another ring size. */
+  restartAlone(number: number, ringSize: number): void {
+    this.wipe(number);
+    this.restart(number, this.#firstState(number, ringSize));
+  }
+
+  /**
+   * Starts a stopped member as `--join` does: if it has no ring file, it first gets the cluster state from
+   * another member.
+   */
+  restartKnowing(number: number, { losesDisk }: { losesDisk: boolean }): void {
+    if (losesDisk) {
+      this.truth.forget(number);
+      this.disks[number]?.wipe();
+    }
+    this.restart(number, this.truth.state);
+  }
+
+  /** Starts a stopped node from the data on its disk, if it has one, and otherwise with the state `first`. */
+  restart(number: number, first?: ClusterState): void {
     const machine = this.machines[number]!;
     assert(machine.node === undefined, `node ${number} does not run`);
     const { quorum = { n: 3, r: 2, w: 2 }, limits, linkTimes, membershipTimes, wrapStorage } = this.#options;
@@ -239,7 +278,7 @@ export class SimulatedCluster {
     const disk = this.disks[number];
     disk?.begin(machine.wallMs);
     const saved = this.truth.saved(number);
-    const state = saved?.state ?? this.#firstState(number);
+    const state = saved?.state ?? first ?? this.#firstState(number);
     const copies = saved?.copies ?? Math.min(quorum.n, state.members.size);
     if (disk !== undefined) this.truth.save(number, { state, copies });
     machine.node = new RkvNode(
@@ -326,15 +365,15 @@ export class SimulatedCluster {
   }
 
   /** Returns a node's initial state: either the shared cluster or a single-node cluster. */
-  #firstState(number: number): ClusterState {
+  #firstState(number: number, ringSize = this.#options.ringSize ?? 16): ClusterState {
     const { areAlone, clusterIds, members = this.names.length } = this.#options;
     const name = this.names[number]!;
     const isAlone = areAlone === true || number >= members;
     // A node that starts alone gets a new cluster id each time.
     const restarts = this.machines[number]!.incarnation - 1;
     const alone = restarts === 0 ? `sim-${number + 1}` : `sim-${number + 1}-${restarts}`;
-    if (isAlone) return this.#formedState(clusterIds?.[number] ?? alone, [name]);
-    return this.#formedState(clusterIds?.[number] ?? 'sim', this.names.slice(0, members));
+    if (isAlone) return this.#formedState(clusterIds?.[number] ?? alone, [name], ringSize);
+    return this.#formedState(clusterIds?.[number] ?? 'sim', this.names.slice(0, members), ringSize);
   }
 
   /**
@@ -363,12 +402,12 @@ export class SimulatedCluster {
     });
   }
 
-  #formedState(clusterId: string, names: readonly NodeName[]): ClusterState {
+  #formedState(clusterId: string, names: readonly NodeName[], ringSize: number): ClusterState {
     const members = names.map((name) => ({
       name,
       address: addressText(this.machines[this.names.indexOf(name)]!.address),
     }));
-    return createFormedState({ clusterId, ringSize: this.#options.ringSize ?? 16, members });
+    return createFormedState({ clusterId, ringSize, members });
   }
 
   #tick(machine: SimulatedMachine): void {
@@ -388,7 +427,7 @@ export class SimulatedCluster {
   #log(node: number, event: LogEvent): void {
     this.scheduler.trace.addText(event.event);
     if (event.event === 'cluster-changed') this.truth.update();
-    if (this.#options.onLog !== undefined) this.#options.onLog(node, event);
+    if (this.#options.onLog !== undefined) this.#options.onLog(node, event, this.nowMs);
     else this.logs.push({ ...event, node });
   }
 }

@@ -11,7 +11,7 @@ import { versionBytes } from '../../../storage/index.js';
 import { SimulatedDisk } from '../../simulated-disk.js';
 import type { RunSettings } from '../runs/settings.js';
 
-interface Mutation {
+export interface Mutation {
   readonly name: string;
   /** A sentence that describes the injected bug. */
   readonly bug: string;

@@ -1,0 +1,275 @@
+/**
+ * Finds a key's newest record wherever it is: on its replicas, on former owners and fallbacks that have not
+ * handed it off yet, or in a ring of another size. This is the slow way to read. Updates use it until a change
+ * has settled, and any read uses it when too many vnodes reply that they cannot tell.
+ *
+ * A search asks every member, and then the key's replicas again. Records move towards the replicas and are
+ * only deleted after they have arrived, so this order cannot miss a record in transit.
+ *
+ * A search that every member has answered is exact. Otherwise it succeeds if a read would, with the members
+ * that are silent or refilling counted as down.
+ */
+import type { ByteRange } from '../byte-range.js';
+import { flagFailed, flagMissing, flagRefilling, flagSearch, type RequestRef } from '../protocol/index.js';
+import { PreferenceList, partitionId } from '../ring/index.js';
+import { copyOfRecord, type RecordView } from '../storage/index.js';
+import { compareRecords } from '../storage/record.js';
+import type { HeldBytes } from './open-requests.js';
+import { replicasMax } from './quorum.js';
+import type { ReplicaMessages, ReplicaVnode } from './replica-round.js';
+import { primaryUnread, tooFewReplies } from './request-failure.js';
+import type { RingHolder } from './request-ring.js';
+
+/** Searches use the slots from this number up to twice this number, which no other request reaches. */
+export const firstSearchSlot = 2 ** 28;
+
+export interface SearchRequest {
+  /** A copy that stays valid until the search ends. */
+  readonly key: ByteRange;
+  /** How many members a read needs, and whether only primaries count. */
+  readonly needed: number;
+  readonly isStrict: boolean;
+  readonly deadlineMs: number;
+}
+
+export type SearchOutcome =
+  | {
+      readonly kind: 'read';
+      /** Undefined if the key has no record. */
+      readonly record: RecordView | undefined;
+      /** The member that has the record. */
+      readonly vnode: ReplicaVnode;
+      /** Whether a member could not read the key, for example because its record is corrupt. */
+      readonly hasFailures: boolean;
+    }
+  | { readonly kind: 'unread'; readonly cause: string };
+
+export interface KeySearchesOptions {
+  readonly self: number;
+  readonly rings: RingHolder;
+  /** 1 for each member whose link is up, including those that are stopping. */
+  readonly isLinked: Uint8Array;
+  /** Returns the members that may hold records, whether or not they are up. */
+  holders(): readonly number[];
+  readonly messages: ReplicaMessages;
+  readonly held: HeldBytes;
+  readonly nowMs: () => number;
+  readonly random: () => number;
+  readonly timeoutMs: number;
+  readonly hedgeMs: number;
+  readonly searchesMax: number;
+}
+
+export class KeySearches {
+  /** Counts the searches that have started. */
+  total = 0;
+  readonly #options: KeySearchesOptions;
+  readonly #running = new Map<number, KeySearch>();
+  /** Random, so that replies to searches from before this node restarted match nothing. */
+  #generation: number | undefined;
+
+  constructor(options: KeySearchesOptions) {
+    this.#options = options;
+  }
+
+  /** Calls `done` exactly once, possibly synchronously. */
+  find(request: SearchRequest, done: (outcome: SearchOutcome) => void): void {
+    const { searchesMax, random } = this.#options;
+    if (this.#running.size >= searchesMax) {
+      done({ kind: 'unread', cause: `${searchesMax} reads are waiting for other members` });
+      return;
+    }
+    this.#generation ??= Math.floor(random() * 0x1_0000_0000);
+    const ref = { slot: firstSearchSlot + (this.total++ % firstSearchSlot), generation: this.#generation };
+    const search = new KeySearch(this.#options, request, ref, (outcome) => {
+      this.#running.delete(ref.slot);
+      done(outcome);
+    });
+    this.#running.set(ref.slot, search);
+    search.begin();
+  }
+
+  /** Late and unexpected replies are dropped. */
+  onReply(member: number, { slot, generation }: RequestRef, flags: number, record: RecordView): void {
+    if (generation === this.#generation) this.#running.get(slot)?.onReply(member, flags, record);
+  }
+
+  memberDown(member: number): void {
+    for (const search of [...this.#running.values()]) search.memberDown(member);
+  }
+
+  tick(nowMs: number): void {
+    if (this.#running.size > 0) for (const search of [...this.#running.values()]) search.tick(nowMs);
+  }
+}
+
+/** `refilling` means that the member has sent what it has, but is still restoring the key's partition. */
+type Answer = 'sure' | 'refilling' | 'failed';
+
+// One shared list is safe, because nothing keeps it across a call that could start another search.
+const list = new PreferenceList(replicasMax);
+
+class KeySearch {
+  readonly #options: KeySearchesOptions;
+  readonly #request: SearchRequest;
+  readonly #ref: RequestRef;
+  readonly #done: (outcome: SearchOutcome) => void;
+  readonly #answers = new Map<number, Answer>();
+  readonly #pending = new Set<number>();
+  #isLastRound = false;
+  #askedMs = 0;
+  #newest: RecordView | undefined;
+  #holder: number;
+  #heldBytes = 0;
+
+  constructor(
+    options: KeySearchesOptions,
+    request: SearchRequest,
+    ref: RequestRef,
+    done: (outcome: SearchOutcome) => void,
+  ) {
+    this.#options = options;
+    this.#request = request;
+    this.#ref = ref;
+    this.#done = done;
+    this.#holder = options.self;
+  }
+
+  begin(): void {
+    this.#ask(this.#options.holders());
+  }
+
+  onReply(member: number, flags: number, record: RecordView): void {
+    if (!this.#pending.delete(member)) return;
+    const isRead = (flags & flagFailed) === 0 && ((flags & flagMissing) !== 0 || this.#keep(member, record));
+    if (!isRead) this.#answers.set(member, 'failed');
+    else this.#answers.set(member, (flags & flagRefilling) === 0 ? 'sure' : 'refilling');
+    if (this.#pending.size === 0) this.#endRound();
+  }
+
+  memberDown(member: number): void {
+    if (this.#pending.delete(member) && this.#pending.size === 0) this.#endRound();
+  }
+
+  tick(nowMs: number): void {
+    if (this.#pending.size === 0) return;
+    const isLate = nowMs >= this.#request.deadlineMs;
+    if (!isLate && !this.#maySkipSilent(nowMs - this.#askedMs)) return;
+    this.#pending.clear();
+    if (isLate)
+      this.#end({ kind: 'unread', cause: 'the members that may have the key did not reply in time' });
+    else this.#endRound();
+  }
+
+  /**
+   * An acknowledged write is on w members, so a search can soon do without w - 1 of them. It waits much longer
+   * for more, and never does without all primaries, because a member with a slow disk may have the only copy.
+   */
+  #maySkipSilent(waitedMs: number): boolean {
+    const { rings, holders, hedgeMs, timeoutMs } = this.#options;
+    if (waitedMs < hedgeMs || !this.#replicas(this.#options.isLinked).some(this.#isSurePrimary)) return false;
+    const { quorum, distinctOwners } = rings.current;
+    const absent = holders().filter((member) => this.#answers.get(member) !== 'sure');
+    return absent.length < Math.min(quorum.w, distinctOwners[this.#position]!) || waitedMs >= timeoutMs / 2;
+  }
+
+  readonly #isSurePrimary = ({ member, isPrimary }: ReplicaVnode): boolean =>
+    isPrimary && this.#answers.get(member) === 'sure';
+
+  /** This node goes last, because it may reply synchronously. */
+  #ask(members: readonly number[]): void {
+    const { self, isLinked, messages, nowMs } = this.#options;
+    const replicas = this.#replicas(isLinked);
+    for (const member of members) {
+      this.#answers.delete(member);
+      if (isLinked[member] === 1) this.#pending.add(member);
+    }
+    this.#askedMs = nowMs();
+    const asked = [...this.#pending].sort((a, b) => Number(a === self) - Number(b === self));
+    if (asked.length === 0) this.#endRound();
+    for (const member of asked) {
+      // A member with an older link protocol ignores the flag, and reads only this partition.
+      const { partition } = this.#vnodeOn(member, replicas);
+      messages.sendGet(member, this.#ref, partition, this.#request.key, flagSearch);
+    }
+  }
+
+  #endRound(): void {
+    if (this.#isLastRound) {
+      this.#end(this.#outcome());
+      return;
+    }
+    this.#isLastRound = true;
+    const replicas = this.#replicas(this.#options.isLinked).map(({ member }) => member);
+    this.#ask(replicas.filter((member) => this.#answers.has(member)));
+  }
+
+  #outcome(): SearchOutcome {
+    const { holders, isLinked } = this.#options;
+    const answers = this.#answers;
+    const hasFailures = [...answers.values()].includes('failed');
+    const isExact = !hasFailures && holders().every((member) => answers.has(member));
+    const cause = isExact ? undefined : this.#whyReadFails();
+    if (cause !== undefined) return { kind: 'unread', cause };
+    const vnode = this.#vnodeOn(this.#holder, this.#replicas(isLinked));
+    return { kind: 'read', record: this.#newest, vnode, hasFailures };
+  }
+
+  /** Applies the rules of an ordinary read, with silent and refilling members counted as down. */
+  #whyReadFails(): string | undefined {
+    const answers = this.#answers;
+    const isUp = new Uint8Array(Math.max(0, ...answers.keys()) + 1);
+    for (const [member, answer] of answers) isUp[member] = answer === 'refilling' ? 0 : 1;
+    const vnodes = this.#replicas(isUp).filter(({ isPrimary }) => isPrimary || !this.#request.isStrict);
+    const sure = new Set(vnodes.map(({ member }) => member).filter((one) => answers.get(one) === 'sure'));
+    const needed = Math.min(
+      this.#request.needed,
+      this.#options.rings.current.distinctOwners[this.#position]!,
+    );
+    if (sure.size < needed) return tooFewReplies(sure.size, needed, 'members');
+    const isPrimaryUnread = vnodes.some(({ isPrimary }) => isPrimary) && !vnodes.some(this.#isSurePrimary);
+    return this.#newest === undefined && isPrimaryUnread ? primaryUnread : undefined;
+  }
+
+  /** Copies a record if it is the newest so far. Returns false if that would exceed the memory limit. */
+  #keep(member: number, record: RecordView): boolean {
+    if (compareRecords(record, this.#newest) <= 0) return true;
+    const { held } = this.#options;
+    const bytes = record.valueEnd - record.valueStart;
+    if (!held.take(bytes)) return false;
+    held.give(this.#heldBytes);
+    this.#heldBytes = bytes;
+    this.#newest = copyOfRecord(record);
+    this.#holder = member;
+    return true;
+  }
+
+  #end(outcome: SearchOutcome): void {
+    this.#options.held.give(this.#heldBytes);
+    this.#done(outcome);
+  }
+
+  get #position(): number {
+    const { bytes, start, end } = this.#request.key;
+    return this.#options.rings.current.placement.position(bytes, start, end);
+  }
+
+  /** Returns the key's preference list in the current ring. */
+  #replicas(isUp: Uint8Array): ReplicaVnode[] {
+    const { lists, spans } = this.#options.rings.current;
+    const position = this.#position;
+    return Array.from({ length: lists.select(position, spans[position]!, isUp, list) }, (_, i) => ({
+      member: list.members[i]!,
+      partition: list.partitions[i]!,
+      isPrimary: list.isPrimary[i] === 1,
+    }));
+  }
+
+  /** Returns a member's vnode among the replicas, or else its vnode for the key's home partition. */
+  #vnodeOn(member: number, replicas: readonly ReplicaVnode[]): ReplicaVnode {
+    const listed = replicas.find((vnode) => vnode.member === member);
+    if (listed !== undefined) return listed;
+    const partition = partitionId(this.#position, this.#options.rings.current.ringSize);
+    return { member, partition, isPrimary: false };
+  }
+}

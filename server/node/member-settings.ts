@@ -1,0 +1,72 @@
+/**
+ * Exchanges the settings that must agree (admin/shared-settings.ts) whenever a link comes up, and logs the
+ * members whose settings differ.
+ */
+import {
+  differencesText,
+  type MemberDifferences,
+  parseSharedSettings,
+  type SharedSettings,
+  settingDifferences,
+} from '../admin/shared-settings.js';
+import type { Environment } from '../environment.js';
+import type { MemberRegistry } from '../peers/member-registry.js';
+import type { Peer } from '../peers/peer.js';
+import type { PeerLinks } from '../peers/peer-links.js';
+import { handoverSince } from '../protocol/index.js';
+
+interface MemberSettingsOptions {
+  readonly own: SharedSettings;
+  readonly links: PeerLinks;
+  readonly registry: MemberRegistry;
+  readonly environment: Pick<Environment, 'log'>;
+}
+
+export class MemberSettings {
+  readonly own: SharedSettings;
+  readonly #options: MemberSettingsOptions;
+  /** The latest comparison with each member, and the incarnation of the member that it applies to. */
+  readonly #compared = new Map<number, MemberDifferences & { readonly incarnation: number }>();
+
+  constructor(options: MemberSettingsOptions) {
+    this.own = options.own;
+    this.#options = options;
+  }
+
+  memberUp(member: number): void {
+    const { links } = this.#options;
+    if (links.peerOf(member)!.protocolVersion >= handoverSince)
+      links.framesTo(member).settings(JSON.stringify(this.own));
+  }
+
+  /** Returns false if the message is invalid. */
+  onMessage({ member, incarnation }: Peer, text: string): boolean {
+    const { registry, environment } = this.#options;
+    const theirs = parseSharedSettings(text);
+    if (theirs === undefined) return false;
+    const name = registry.nameOf(member);
+    const differences = settingDifferences(this.own, theirs);
+    const isNew = this.#compared.get(member)?.incarnation !== incarnation;
+    this.#compared.set(member, { member: name, differences, incarnation });
+    if (isNew && differences.length > 0)
+      environment.log({
+        level: 'warn',
+        event: 'settings-differ',
+        member: name,
+        reason: differencesText(name, differences),
+        advice: 'restart the members one at a time until all have the same settings',
+      });
+    return true;
+  }
+
+  /** Returns the members that are up and whose settings differ from this node's, sorted by name. */
+  differences(): MemberDifferences[] {
+    return [...this.#compared]
+      .filter(([number, { differences, incarnation }]) => {
+        const peer = this.#options.links.peerOf(number);
+        return differences.length > 0 && peer?.isUp === true && peer.incarnation === incarnation;
+      })
+      .map(([, { member, differences }]) => ({ member, differences }))
+      .sort((a, b) => (a.member < b.member ? -1 : 1));
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Connects the handover of coordinator roles to a node's links, ring and records. The rules are in
+ * coordinator/handover.ts.
+ */
+import { Handover, type HandoverMember, KeyRouter } from '../coordinator/index.js';
+import type { Environment } from '../environment.js';
+import { linkTimesDefault, type NodeLimits, type NodeOptions } from '../node-options.js';
+import { selfNumber } from '../peers/member-registry.js';
+import { type HandoverReport, handoverSince } from '../protocol/index.js';
+import type { NodeName } from '../ring/index.js';
+import type { AckGate } from '../vnode/index.js';
+import type { NodeCluster } from './node-cluster.js';
+import type { NodeRecords } from './node-records.js';
+
+interface NodeHandoverOptions {
+  readonly node: NodeOptions;
+  readonly limits: NodeLimits;
+  readonly environment: Environment;
+  readonly cluster: NodeCluster;
+  readonly records: NodeRecords;
+  readonly gate: AckGate | undefined;
+}
+
+export class NodeHandover {
+  readonly router: KeyRouter;
+  readonly handover: Handover;
+  readonly #options: NodeHandoverOptions;
+
+  constructor(options: NodeHandoverOptions) {
+    this.#options = options;
+    const { node, limits, environment, cluster, records, gate } = options;
+    const { served, registry } = cluster;
+    const { suspectMs, lateMs } = { ...linkTimesDefault, ...node.linkTimes };
+    const nowMs = () => environment.nowMs();
+    this.router = new KeyRouter({
+      nowMs,
+      timeoutMs: limits.requestTimeoutMs,
+      waitingMax: limits.quorumRequestsMax,
+      onDrained: () => this.handover.update(),
+    });
+    this.handover = new Handover({
+      self: selfNumber,
+      rings: served,
+      router: this.router,
+      takesRequests: registry.takesRequests,
+      members: () => served.ring.members.map((name) => this.#memberOf(name)),
+      clusterId: () => (served.ring.epoch === 0 ? undefined : served.ring.clusterId),
+      announce: (report) => {
+        for (const member of registry.allUp()) this.#send(member, report);
+      },
+      hasStrayRecords: () =>
+        records.hasStrayRecords((name) => registry.takesRequests[registry.numberOf(name)] === 1),
+      watchReplies: () => gate?.watchHeld() ?? (() => true),
+      onDisagreement: (names) =>
+        environment.log({
+          level: 'warn',
+          event: 'handover-incomplete',
+          members: names.join(', '),
+          reason:
+            'these members disagree with this node about the ring or about who is up, so concurrent updates of a key may be lost',
+          advice: 'check the links between all members with rkv admin ring-status on each',
+        }),
+      nowMs,
+      // A member that is merely slow counts as down after `suspectMs`, which ends the wait for it.
+      patienceMs: 1.5 * suspectMs,
+      startPatienceMs: lateMs,
+    });
+    this.handover.update();
+  }
+
+  memberUp(member: number): void {
+    this.handover.update();
+    this.#send(member, this.handover.report);
+  }
+
+  #send(member: number, report: HandoverReport): void {
+    const { links } = this.#options.cluster;
+    if ((links.peerOf(member)?.protocolVersion ?? 0) >= handoverSince)
+      links.framesTo(member).handover(report);
+  }
+
+  #memberOf(name: NodeName): HandoverMember {
+    const { node, cluster } = this.#options;
+    const member = cluster.registry.numberOf(name);
+    const peer = cluster.links.peerOf(member);
+    return {
+      member,
+      name,
+      isUp: cluster.registry.isUp[member] === 1,
+      incarnation: peer?.incarnation ?? node.incarnation,
+      takesPart: (peer?.protocolVersion ?? 0) >= handoverSince,
+      report: peer?.incoming?.handover,
+      isGivenUp: cluster.state.members.get(name)?.status === 'down',
+    };
+  }
+}

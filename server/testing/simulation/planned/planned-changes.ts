@@ -1,0 +1,123 @@
+/** An operator who makes planned changes to a simulated cluster in the way that the guides describe. */
+import { isAtRest } from '../../../membership/claimant.js';
+import { admin } from '../cluster/operators.js';
+import type { RandomStream } from '../cluster/random-stream.js';
+import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
+import type { ChangeKind, PlannedSettings } from './planned-settings.js';
+
+/** How long after a node stops being ready a load balancer may still have requests on their way to it. */
+const shutdownDelayMs = 100;
+const changeMsMax = 60_000;
+
+export class PlannedChanges {
+  readonly #cluster: SimulatedCluster;
+  readonly #settings: PlannedSettings;
+  readonly #random: RandomStream;
+  readonly #members: Set<number>;
+  #nextSpare: number;
+  #stopping: number | undefined;
+
+  constructor(cluster: SimulatedCluster, settings: PlannedSettings, random: RandomStream) {
+    this.#cluster = cluster;
+    this.#settings = settings;
+    this.#random = random;
+    this.#members = new Set(Array.from({ length: settings.members }, (_, number) => number));
+    this.#nextSpare = settings.members;
+  }
+
+  /** The members to which a load balancer would send clients now. */
+  readyMembers(): number[] {
+    return [...this.#members].filter((number) => {
+      const { node } = this.#cluster.machines[number]!;
+      return number !== this.#stopping && node !== undefined && node.unreadyBecause === undefined;
+    });
+  }
+
+  /** Makes a change and waits until it is complete. Returns false if the change is impossible right now. */
+  make(kind: ChangeKind): boolean {
+    const cluster = this.#cluster;
+    const member = this.#random.pick([...this.#members]);
+    if (kind === 'restart' || kind === 'new-disk') return this.#restartAll(kind === 'new-disk');
+    if (kind === 'leave' && this.#members.size === 1) return false;
+    if (kind === 'join') this.#stageJoin(member);
+    else if (kind === 'leave') this.#ask('RKV.LEAVE', cluster.nameOf(member));
+    else if (kind === 'rebalance') this.#ask('RKV.REBALANCE');
+    else if (kind === 'resize') {
+      const sizes = [8, 16, 32].filter((size) => size !== cluster.ring.ringSize);
+      this.#ask('RKV.RESIZE', `${this.#random.pick(sizes)}`);
+    } else this.#ask('RKV.REPLACE', cluster.nameOf(member), cluster.nameOf(this.#stageJoin(member)));
+    this.#ask('RKV.PLAN');
+    this.#ask('RKV.COMMIT');
+    if (kind === 'leave' || kind === 'replace') {
+      cluster.runUntil(`the end of the ${kind}`, () => !cluster.truth.isIn(member), changeMsMax);
+      this.#members.delete(member);
+    }
+    this.settle();
+    return true;
+  }
+
+  /** Waits until every member is ready and `may-restart` agrees. */
+  settle(): void {
+    const cluster = this.#cluster;
+    const isReady = () =>
+      this.readyMembers().length === this.#members.size &&
+      [...this.#members].every((number) => isAtRest(cluster.node(number).clusterState));
+    const mayRestart = () => !admin(cluster, [...this.#members][0]!, 'RKV.MAY-RESTART').startsWith('ERR');
+    cluster.runUntil('a settled cluster', () => isReady() && mayRestart(), changeMsMax);
+  }
+
+  /** Returns the number of the new node. */
+  #stageJoin(target: number): number {
+    const cluster = this.#cluster;
+    const spare = this.#nextSpare++;
+    // A new node adopts the cluster's ring size only with `--join`.
+    if (cluster.ring.ringSize !== cluster.node(spare).ring.ringSize)
+      cluster.restartAlone(spare, cluster.ring.ringSize);
+    expectSuccess(admin(cluster, spare, 'RKV.JOIN', cluster.placeOf(target)));
+    this.#members.add(spare);
+    return spare;
+  }
+
+  #ask(...words: string[]): void {
+    expectSuccess(admin(this.#cluster, [...this.#members][0]!, ...words));
+  }
+
+  #restartAll(losesDisk: boolean): boolean {
+    const cluster = this.#cluster;
+    const all = this.#random.shuffled([...this.#members]);
+    const numbers = all.slice(0, losesDisk ? 1 : 3);
+    if (!numbers.every((number) => this.#canDoWithout(number, losesDisk))) return false;
+    for (const number of numbers) {
+      this.#stopping = number;
+      cluster.run(shutdownDelayMs);
+      cluster.stop(number, () => {});
+      cluster.runUntil('the exit', () => cluster.machines[number]!.node === undefined);
+      cluster.run(this.#random.pick([5, 200, 1500]));
+      cluster.restartKnowing(number, { losesDisk });
+      this.#stopping = undefined;
+      this.settle();
+    }
+    return true;
+  }
+
+  /** Whether the other members can form every quorum, and have every key if this member loses its data. */
+  #canDoWithout(number: number, losesDisk: boolean): boolean {
+    const { consistency, storage } = this.#settings;
+    const { ring } = this.#cluster;
+    const { n, r, w } = this.#cluster.node(number).quorum;
+    const name = this.#cluster.nameOf(number);
+    if (this.#members.size <= Math.max(r, w)) return false;
+    return Array.from(ring.owners).every((_, position) => {
+      const owners = Array.from({ length: n }, (_, step) => ring.owners[(position + step) % ring.ringSize]!);
+      const primaries = new Set(owners.map((owner) => ring.members[owner] as string));
+      const needed = Math.min(Math.max(r, w), primaries.size);
+      primaries.delete(name);
+      if (consistency === 'strict') return primaries.size >= needed;
+      return primaries.size > 0 || (storage === 'disk' && !losesDisk);
+    });
+  }
+}
+
+function expectSuccess(reply: string): void {
+  if (reply.startsWith('ERR')) throw new Error(`the operator's command failed: ${reply}`);
+}

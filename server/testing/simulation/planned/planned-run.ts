@@ -1,0 +1,63 @@
+/**
+ * Runs planned changes without any fault, while clients update shared keys through every member. The run checks
+ * that no update is lost, repeated or reordered (I66), and that no request fails (I67).
+ */
+import { RandomStream } from '../cluster/random-stream.js';
+import { SimulatedCluster, type SimulatedClusterOptions } from '../cluster/simulated-cluster.js';
+import type { Violation } from '../runs/run-result.js';
+import { ContendedLoad, countingCommands } from './contended-load.js';
+import { judgeUpdates } from './judge-updates.js';
+import { PlannedChanges } from './planned-changes.js';
+import type { ChangeKind, PlannedSettings } from './planned-settings.js';
+
+export interface PlannedResult {
+  readonly violations: readonly Violation[];
+  /** The changes that were made. */
+  readonly changes: readonly ChangeKind[];
+  readonly requests: number;
+  readonly simulatedMs: number;
+}
+
+/** How long the load runs before the first change and after the last. */
+const calmMs = 200;
+
+export function runPlanned(
+  settings: PlannedSettings,
+  options: Pick<SimulatedClusterOptions, 'onLog' | 'createMemory'> = {},
+): PlannedResult {
+  const { seed, members, ringSize, quorum, consistency, network, storage, syncMs } = settings;
+  const random = new RandomStream(seed, 'planned run');
+  const syncs = random.fork('syncs');
+  const cluster = new SimulatedCluster({
+    nodes: members + settings.changes.filter((kind) => kind === 'join' || kind === 'replace').length,
+    ...{ members, seed, ringSize, quorum, consistency, network },
+    handoffLimits: settings.handoff,
+    vnodeCommands: countingCommands,
+    ...(storage === 'disk' && { syncMs: () => syncs.between(0.5, 1.5) * syncMs }),
+    onLog: () => {},
+    ...options,
+  });
+  const operator = new PlannedChanges(cluster, settings, random.fork('operator'));
+  operator.settle();
+  const load = new ContendedLoad({
+    cluster,
+    random: random.fork('load'),
+    readyMembers: () => operator.readyMembers(),
+    seesPlainWrites: quorum.r + quorum.w > quorum.n,
+    scans: quorum.w > 1,
+  });
+  const changes: ChangeKind[] = [];
+  const stuck: Violation[] = [];
+  try {
+    cluster.run(calmMs);
+    for (const kind of settings.changes) if (operator.make(kind)) changes.push(kind);
+    cluster.run(calmMs);
+    load.finish();
+  } catch (error) {
+    const message = `the run did not finish: ${(error as Error).stack}`;
+    stuck.push({ id: 'I27', message, atMs: cluster.nowMs, notPromised: undefined });
+  }
+  // Updates that are still in flight would look like gaps.
+  const violations = stuck.length > 0 ? stuck : judgeUpdates(load.requests);
+  return { violations, changes, requests: load.requests.length, simulatedMs: cluster.nowMs };
+}
