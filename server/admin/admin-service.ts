@@ -30,6 +30,7 @@ import {
   type StageableAction,
   stageChange,
   stagedText,
+  unreachableVoters,
 } from '../membership/index.js';
 import { isNodeName, isRingSize, type NodeName, ringSizeMax, ringSizeMin } from '../ring/index.js';
 import {
@@ -158,8 +159,8 @@ export class AdminService {
   tick(): void {
     this.#options.repairs.tick();
     if (this.#waiting.length === 0) return;
-    const { nowMs, state, self } = this.#options;
-    const isReady = isSeenByOthers(state(), self);
+    const { nowMs } = this.#options;
+    const isReady = this.#isSeen;
     const over = this.#waiting.filter(({ deadlineMs }) => isReady || deadlineMs <= nowMs());
     this.#waiting = this.#waiting.filter((waiting) => !over.includes(waiting));
     for (const { done } of over) done();
@@ -344,10 +345,16 @@ export class AdminService {
     this.#waitUntilSeen(() => done(isSaved() ? result : refusedReply('uncertain', unsaved)));
   }
 
+  /** A joining node may hear that its join was seen through another joining node, before its own links are up. */
+  get #isSeen(): boolean {
+    const { state, self, isUp } = this.#options;
+    return isSeenByOthers(state(), self) && unreachableVoters(state(), self, isUp).length === 0;
+  }
+
   /** Calls `done` once all voting members have seen this node's current state, or after `patienceMs`. */
   #waitUntilSeen(done: () => void): void {
-    const { nowMs, patienceMs, requestsMax, state, self } = this.#options;
-    if (isSeenByOthers(state(), self) || this.#waiting.length >= requestsMax) done();
+    const { nowMs, patienceMs, requestsMax } = this.#options;
+    if (this.#isSeen || this.#waiting.length >= requestsMax) done();
     else this.#waiting.push({ deadlineMs: nowMs() + patienceMs, done });
   }
 }

@@ -227,7 +227,9 @@ class KeySearch {
       this.#options.rings.current.distinctOwners[this.#position]!,
     );
     if (sure.size < needed) return tooFewReplies(sure.size, needed, 'members');
-    const isPrimaryUnread = vnodes.some(({ isPrimary }) => isPrimary) && !vnodes.some(this.#isSurePrimary);
+    // Empty fallbacks do not show that a key is missing while a primary that is up cannot tell.
+    const primaries = this.#replicas(this.#options.isLinked).filter(({ isPrimary }) => isPrimary);
+    const isPrimaryUnread = primaries.length > 0 && !primaries.some(this.#isSurePrimary);
     return this.#newest === undefined && isPrimaryUnread ? primaryUnread : undefined;
   }
 

@@ -10,6 +10,8 @@ import { hideBin } from 'yargs/helpers';
 import { limitInlining } from '../../../platform/v8-flags.js';
 import { DefinedStorage, storageUid } from '../../extensions/defined-storage.js';
 import { loadStorage } from '../../extensions/load-extension.js';
+import { runPlanned } from './planned/planned-run.js';
+import { describePlannedSettings, drawPlannedSettings } from './planned/planned-settings.js';
 import { explainFailure, explanationLines, parseReplay, withoutMargin } from './runs/replay.js';
 import { Report } from './runs/report.js';
 import { failuresOf, type RunResult } from './runs/run-result.js';
@@ -35,6 +37,10 @@ const given = await yargs(hideBin(process.argv))
   .option('soak', {
     type: 'string',
     describe: 'Run random seeds for this wall-clock duration, for example 90s, 30m, 8h',
+  })
+  .option('only', {
+    choices: ['faults', 'planned'] as const,
+    describe: 'Do only one of the two runs of each seed: random faults, or planned changes without faults',
   })
   .option('minutes', { type: 'number', default: 1, describe: 'Simulated minutes of faults per seed' })
   .option('nodes', { type: 'number', describe: 'Number of nodes; derived from the seed by default' })
@@ -111,6 +117,36 @@ function* seeds(): Generator<number> {
 }
 
 function run(seed: number): void {
+  if (given.only !== 'planned') runFaults(seed);
+  if (given.only !== 'faults') runChanges(seed);
+}
+
+function runChanges(seed: number): void {
+  const drawn = drawPlannedSettings(seed);
+  const settings = { ...drawn, members: given.nodes ?? drawn.members, ...engine };
+  const { onLine } = tracing();
+  const result = runPlanned(settings, (node, { level: _, event, ...details }, atMs) =>
+    onLine?.({ atMs, node, event, details }),
+  );
+  const { violations, changes, requests } = result;
+  const verdict = violations.length === 0 ? 'ok' : `${violations[0]!.id} BROKEN`;
+  const made = `changes: ${changes.join(' ') || 'none'}`;
+  say(`seed ${seed}, planned: ${verdict}, ${requests} requests; ${describePlannedSettings(settings)}; ${made}`);
+  report.addPlanned(seed, result);
+  if (violations.length === 0) return;
+  const flags = `${given.nodes === undefined ? '' : ` --nodes ${given.nodes}`}${storageFlag()}`;
+  const again = `npm run sim -- --seed ${seed} --only planned${flags} --trace`;
+  const broken = violations.map(({ id, message, atMs }) => ({ invariant: id, message, atMs }));
+  report.failures.push({ seed, broken, again });
+  for (const { invariant, message } of broken) say(`  ${invariant}: ${message}`);
+  say(`  again: ${again}`);
+}
+
+function storageFlag(): string {
+  return given.storage === undefined ? '' : ` --storage ${given.storage}`;
+}
+
+function runFaults(seed: number): void {
   const { nodes } = given;
   const request = { seed, durationMs: given.minutes * 60_000, ...(nodes === undefined ? {} : { nodes }) };
   const settings = { ...drawSettings(request), ...engine };
@@ -122,8 +158,7 @@ function run(seed: number): void {
   const overMs = performance.now() + shrinkSecondsMax * 1000;
   const isOver = () => performance.now() > overMs;
   const explained = explainFailure(result, { nodes, triesMax: given.shrink ? shrinkTriesMax : 0, isOver });
-  const flag = given.storage === undefined ? '' : ` --storage ${given.storage}`;
-  const explanation = { ...explained, again: `${explained.again}${flag}` };
+  const explanation = { ...explained, again: `${explained.again}${storageFlag()}` };
   report.failures.push(explanation);
   for (const line of explanationLines(explanation)) say(`  ${line}`);
 }

@@ -1,11 +1,14 @@
 /** Each mutation is found: the invariant that it breaks fails within a few seeds, or in its scenario. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { limitInlining } from '../../../../platform/v8-flags.js';
+import { runPlanned } from '../planned/planned-run.js';
+import { drawPlannedSettings } from '../planned/planned-settings.js';
 import { failuresOf, type RunResult } from '../runs/run-result.js';
 import { drawSettings } from '../runs/settings.js';
 import { simulate } from '../runs/simulated-run.js';
 import { runScenario } from '../scenario.js';
 import type { ScenarioMutation, SeedMutation } from './mutation.js';
+import { plannedMutations } from './planned-mutations.js';
 import { scenarioMutations } from './scenario-mutations.js';
 import { seedMutations } from './seed-mutations.js';
 
@@ -35,6 +38,16 @@ describe('a mutation', () => {
     // Stop where the failing run stopped, because later events say nothing about this mutation.
     const same = simulate({ settings: found.settings, untilMs: found.simulatedMs });
     expect(failuresOf(same)).toEqual([]);
+  });
+
+  it.each(plannedMutations)('$name is found by planned changes, which pass without it: $bug', (mutation) => {
+    const run = (seed: number) => runPlanned({ ...drawPlannedSettings(seed), ...mutation.settings }).violations;
+    restore = mutation.apply();
+    const seeds = Array.from({ length: mutation.seeds }, (_, i) => i + 1);
+    const seed = seeds.find((one) => mutation.breaks.includes(run(one)[0]?.id ?? ''));
+    restore();
+    expect(seed).toBeDefined();
+    expect(run(seed!)).toEqual([]);
   });
 
   it.each(scenarioMutations)('$name is found by its scenario, which passes without it: $bug', (mutation) => {

@@ -61,7 +61,7 @@ export const plannedMutations: readonly PlannedMutation[] = [
     bug: 'The new coordinator reads only the new replicas, which may lack the last writes.',
     breaks: ['I66'],
     seeds: 3,
-    settings: { ...oneReplica, changes: ['join', 'leave'] },
+    settings: { ...oneReplica, changes: ['join', 'resize', 'restart'] },
     apply: neverSearch,
   },
   {

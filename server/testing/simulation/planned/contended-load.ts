@@ -52,6 +52,12 @@ interface Step {
   readonly expected?: string;
 }
 
+interface Line {
+  readonly connection: ClientConnection;
+  /** Undefined while the connection is idle. */
+  onReply: ((reply: string | undefined) => void) | undefined;
+}
+
 const clients = 12;
 const counters = 10;
 const thinkMsMax = 12;
@@ -61,6 +67,7 @@ const keyLifeMs = 150;
 export class ContendedLoad {
   readonly requests: RecordedRequest[] = [];
   readonly #options: ContendedLoadOptions;
+  readonly #lines: Line[] = [];
   #pipelines = 0;
   #active = 0;
   #isEnding = false;
@@ -123,18 +130,32 @@ export class ContendedLoad {
     const { cluster, random, readyMembers } = this.#options;
     const [node, callMs, pipeline] = [random.pick(readyMembers()), cluster.nowMs, this.#pipelines++];
     const left = [...steps];
-    const onReply = (reply: string | undefined) => {
+    const line = this.#lineTo(node);
+    line.onReply = (reply) => {
       this.requests.push({ reply, node, callMs, returnMs: cluster.nowMs, pipeline, ...left.shift()! });
       if (left.length > 0) return;
-      connection.close();
+      line.onReply = undefined;
       done();
     };
-    const connection = new ClientConnection(cluster, node, {
-      onReply,
-      onClosed: () => {
-        while (left.length > 0) onReply('-the connection was closed');
-      },
-    });
-    connection.send(steps.map(({ words }) => words));
+    line.connection.send(steps.map(({ words }) => words));
+  }
+
+  /** Returns an idle connection to a node. */
+  #lineTo(node: number): Line {
+    const idle = this.#lines.find(
+      ({ connection, onReply }) => connection.node === node && !connection.isClosed && onReply === undefined,
+    );
+    if (idle !== undefined) return idle;
+    const line: Line = {
+      onReply: undefined,
+      connection: new ClientConnection(this.#options.cluster, node, {
+        onReply: (reply) => line.onReply?.(reply),
+        onClosed: () => {
+          while (line.onReply !== undefined) line.onReply('-the connection was closed');
+        },
+      }),
+    };
+    this.#lines.push(line);
+    return line;
   }
 }

@@ -10,7 +10,7 @@ export function judgeUpdates(requests: readonly RecordedRequest[]): Violation[] 
   const failed = requests.filter(({ reply }) => /^(-|timeout|insufficient)/.test(reply ?? ''));
   const violations = failed
     .slice(0, 1)
-    .map((request) => violation('I67', request, `is one of ${failed.length} requests that failed`));
+    .map((request) => violation('I67', request, `and ${failed.length - 1} more requests failed`));
   // A failed update may have taken effect, so nothing is known about its key.
   const unknown = new Set(failed.map(({ words }) => words[1]));
   const byKey = new Map<string, RecordedRequest[]>();

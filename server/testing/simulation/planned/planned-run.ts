@@ -20,10 +20,11 @@ export interface PlannedResult {
 
 /** How long the load runs before the first change and after the last. */
 const calmMs = 200;
+const slowLinkMsMax = 40;
 
 export function runPlanned(
   settings: PlannedSettings,
-  options: Pick<SimulatedClusterOptions, 'onLog' | 'createMemory'> = {},
+  onLog: NonNullable<SimulatedClusterOptions['onLog']> = () => {},
 ): PlannedResult {
   const { seed, members, ringSize, quorum, consistency, network, storage, syncMs } = settings;
   const random = new RandomStream(seed, 'planned run');
@@ -34,9 +35,10 @@ export function runPlanned(
     handoffLimits: settings.handoff,
     vnodeCommands: countingCommands,
     ...(storage === 'disk' && { syncMs: () => syncs.between(0.5, 1.5) * syncMs }),
-    onLog: () => {},
-    ...options,
+    createMemory: settings.createMemory,
+    onLog,
   });
+  slowLinks(cluster, settings, random.fork('links'));
   const operator = new PlannedChanges(cluster, settings, random.fork('operator'));
   operator.settle();
   const load = new ContendedLoad({
@@ -54,10 +56,18 @@ export function runPlanned(
     cluster.run(calmMs);
     load.finish();
   } catch (error) {
-    const message = `the run did not finish: ${(error as Error).stack}`;
+    const message = `the run did not finish: ${(error as Error).message}`;
     stuck.push({ id: 'I27', message, atMs: cluster.nowMs, notPromised: undefined });
   }
   // Updates that are still in flight would look like gaps.
   const violations = stuck.length > 0 ? stuck : judgeUpdates(load.requests);
   return { violations, changes, requests: load.requests.length, simulatedMs: cluster.nowMs };
+}
+
+function slowLinks(cluster: SimulatedCluster, settings: PlannedSettings, random: RandomStream): void {
+  const { delayMinMs, delaySpreadMs } = settings.network;
+  for (const from of cluster.machines)
+    for (const to of cluster.machines)
+      if (random.chance(settings.slowLinkShare))
+        cluster.network.slow(from.number, to.number, slowLinkMsMax / (delayMinMs + delaySpreadMs));
 }

@@ -2,6 +2,7 @@
 import type { Quorum } from '../../../coordinator/index.js';
 import type { HandoffLimits } from '../../../transfer/transfer-throttle.js';
 import { RandomStream } from '../cluster/random-stream.js';
+import type { SimulatedClusterOptions } from '../cluster/simulated-cluster.js';
 import { type NetworkTimes, networkTimesDefault } from '../cluster/simulated-network.js';
 
 export const changeKinds = ['join', 'leave', 'replace', 'resize', 'rebalance', 'restart', 'new-disk'] as const;
@@ -16,8 +17,12 @@ export interface PlannedSettings {
   readonly quorum: Quorum;
   readonly consistency: 'sloppy' | 'strict';
   readonly storage: 'memory' | 'disk';
+  /** A storage engine to test in place of rkv's in-memory engine. */
+  readonly createMemory?: SimulatedClusterOptions['createMemory'];
   readonly syncMs: number;
   readonly network: NetworkTimes;
+  /** The fraction of links that are slow in one direction, so that news of a change arrives unevenly. */
+  readonly slowLinkShare: number;
   readonly handoff: Partial<HandoffLimits>;
   /** A change is left out if the cluster cannot serve without a member at that point. */
   readonly changes: readonly ChangeKind[];
@@ -34,6 +39,7 @@ export function drawPlannedSettings(seed: number): PlannedSettings {
     { n: 2, r: 2, w: 1 },
     { n: 1, r: 1, w: 1 },
   ]);
+  const slowLinkShare = random.pick([0, 0.15, 0.3]);
   return {
     seed,
     members: random.pick([1, 2, 3, 3, 3, 4, 5]),
@@ -45,10 +51,11 @@ export function drawPlannedSettings(seed: number): PlannedSettings {
     network: {
       ...networkTimesDefault,
       delaySpreadMs: random.pick([0.5, 2, 5]),
-      // The longest delay stays below `hedgeMs`, at which a member counts as slow.
-      tailShare: random.pick([0, 0.02]),
+      // The longest delay stays below `hedgeMs`, at which a member counts as failing.
+      tailShare: slowLinkShare === 0 ? 0.02 : 0,
       tailFactor: 8,
     },
+    slowLinkShare,
     handoff: random.pick([{}, { chunkBytes: 500, windowBytes: 1000 }]),
     changes: Array.from({ length: 3 }, () => random.pick(changeKinds)),
   };

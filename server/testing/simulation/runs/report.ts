@@ -3,15 +3,16 @@
  * reached.
  */
 
+import type { PlannedResult } from '../planned/planned-run.js';
 import { ProbeCounts, probes } from './probing.js';
 import type { FailureExplanation } from './replay.js';
 import { failuresOf, type RunResult } from './run-result.js';
 
 export class Report {
-  seeds = 0;
+  readonly #seeds = new Set<number>();
   failedSeeds: number[] = [];
   /** The cause of each failed seed, and how to reproduce it. */
-  readonly failures: FailureExplanation[] = [];
+  readonly failures: (FailureExplanation | Pick<FailureExplanation, 'seed' | 'broken' | 'again'>)[] = [];
   simulatedMs = 0;
   events = 0;
   operations = { ok: 0, failed: 0, unknown: 0, acknowledgedWrites: 0 };
@@ -20,10 +21,28 @@ export class Report {
   /** Counts the violations of invariants that were not guaranteed at the time, keyed by `id: reason`. */
   readonly notPromised = new Map<string, number>();
 
-  add(result: RunResult): void {
-    this.seeds++;
-    if (failuresOf(result).length > 0) this.failedSeeds.push(result.settings.seed);
+  /** The changes that runs without faults have made, and the requests that they have checked. */
+  readonly plannedChanges = new Map<string, number>();
+  plannedRequests = 0;
+
+  get seeds(): number {
+    return this.#seeds.size;
+  }
+
+  addPlanned(seed: number, result: PlannedResult): void {
+    this.#addSeed(seed, result);
+    this.plannedRequests += result.requests;
+    for (const kind of result.changes) this.plannedChanges.set(kind, (this.plannedChanges.get(kind) ?? 0) + 1);
+  }
+
+  #addSeed(seed: number, result: RunResult | PlannedResult): void {
+    this.#seeds.add(seed);
+    if (failuresOf(result).length > 0 && !this.failedSeeds.includes(seed)) this.failedSeeds.push(seed);
     this.simulatedMs += result.simulatedMs;
+  }
+
+  add(result: RunResult): void {
+    this.#addSeed(result.settings.seed, result);
     this.events += result.events;
     const { operations } = result;
     this.operations.ok += operations.ok;
@@ -46,15 +65,21 @@ export class Report {
     const byCount = (counts: ReadonlyMap<string, number>) =>
       [...counts].sort((a, b) => b[1] - a[1]).map(([name, count]) => `${name} ${number(count)}`);
     const missing = this.probes.missing();
-    return [
-      `${number(this.seeds)} seeds, ${hours.toFixed(2)} simulated hours in ${(elapsedMs / 1000).toFixed(1)} s ` +
-        `(${number(this.simulatedMs / cpuMs)} times the CPU time), ${number(this.events)} events`,
+    const faultLines = [
       `requests: ${number(ok)} ok, ${number(failed)} definitely failed, ${number(unknown)} unknown; ` +
         `${number(acknowledgedWrites)} acknowledged writes checked`,
       `faults: ${byCount(this.faults).join(', ') || 'none'}`,
       `situations reached: ${byCount(this.probes.counts).join(', ') || 'none'}`,
       ...(missing.length === 0 ? [] : [`never reached: ${missing.join(', ')}`]),
       ...byCount(this.notPromised).map((what) => `violated while not guaranteed: ${what} times`),
+    ];
+    const changes = byCount(this.plannedChanges).join(', ') || 'none';
+    const plannedLine = `planned changes: ${changes}; ${number(this.plannedRequests)} requests checked`;
+    return [
+      `${number(this.seeds)} seeds, ${hours.toFixed(2)} simulated hours in ${(elapsedMs / 1000).toFixed(1)} s ` +
+        `(${number(this.simulatedMs / cpuMs)} times the CPU time), ${number(this.events)} events`,
+      ...(this.events === 0 ? [] : faultLines),
+      ...(this.plannedRequests === 0 ? [] : [plannedLine]),
       this.failedSeeds.length === 0
         ? 'no promise was broken'
         : `BROKEN in ${this.failedSeeds.length} of ${this.seeds} seeds: ${this.failedSeeds.slice(0, 20).join(' ')}`,
@@ -72,6 +97,8 @@ export class Report {
       events: this.events,
       operations: this.operations,
       faults: Object.fromEntries(this.faults),
+      plannedChanges: Object.fromEntries(this.plannedChanges),
+      plannedRequests: this.plannedRequests,
       probes: Object.fromEntries(
         Object.keys(probes).map((name) => [name, this.probes.counts.get(name as keyof typeof probes) ?? 0]),
       ),
