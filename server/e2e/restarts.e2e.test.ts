@@ -1,9 +1,9 @@
 /**
- * Restarts real member processes under load: a rolling restart driven by health checks, an upgrade, and a
- * restart with an empty disk. Runs the compiled output.
+ * Restarts real member processes under load: a rolling restart driven by health checks, a join and a leave, an
+ * upgrade, and a restart with an empty disk. Runs the compiled output.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -178,6 +178,84 @@ it('a rolling restart that follows the health checks has no errors or stale read
   expect(reads).toBeGreaterThan(100);
 });
 
+const counters = Array.from({ length: 8 }, (_, i) => `counter${i}`);
+
+/**
+ * Increments the counters through each member while it is ready, until `stop`. Returns the errors, and the
+ * replies for each counter.
+ */
+function count(members: readonly Member[]): () => Promise<{ errors: string[]; replies: number[][] }> {
+  const outcome = { errors: [] as string[], replies: counters.map((): number[] => []) };
+  let isOver = false;
+  const increment = async (client: RkvClient, at: number) => {
+    for (let turn = 0; turn < 5; turn++)
+      outcome.replies[at]!.push(Number(await client.send('INCR', counters[at]!)));
+  };
+  const workers = members.map(async (member) => {
+    while (!isOver) {
+      if (!(await member.isReady())) {
+        await new Promise((done) => setTimeout(done, 20));
+        continue;
+      }
+      let client: RkvClient | undefined;
+      try {
+        client = await RkvClient.connect({ host: '127.0.0.1', port: member.port });
+        await Promise.all(
+          [...counters, ...counters].map((_, at) => increment(client!, at % counters.length)),
+        );
+      } catch (error) {
+        outcome.errors.push(`${member.name}: ${(error as Error).message}`);
+      }
+      client?.close();
+    }
+  });
+  return async () => {
+    isOver = true;
+    await Promise.all(workers);
+    return outcome;
+  };
+}
+
+it('counters stay exact, without any error, through a join, a resize, a rolling restart and a leave', async () => {
+  const members = await cluster();
+  const [first] = members;
+  const added = new Member(4, temporaryFolder(), [await freePort(), await freePort(), await freePort()]);
+  await added.start();
+  await (await added.client()).administer('join', `127.0.0.1:${first.port}`);
+  const stop = count([...members, added]);
+  const admin = await first.client();
+  const settle = () =>
+    until('the cluster has settled', async () => (await admin.administer('may-restart')).isOk);
+  const commit = async () => {
+    await until('the plan', async () => (await admin.administer('plan')).isOk);
+    expect((await admin.administer('commit')).isOk).toBe(true);
+    await settle();
+  };
+  await commit();
+  await admin.administer('resize', '32');
+  await commit();
+  for (const member of members.slice(1)) {
+    await member.stop('SIGTERM');
+    expect(member.output).toContain('handover-done');
+    await member.start();
+    await settle();
+  }
+  await admin.administer('leave', added.name);
+  await until('the plan', async () => (await admin.administer('plan')).isOk);
+  await admin.administer('commit');
+  await until(
+    'it has left',
+    async () => !(await admin.administer('member-status')).text.includes(added.name),
+  );
+  const { errors, replies } = await stop();
+  expect(errors).toEqual([]);
+  for (const [at, numbers] of replies.entries()) {
+    expect(numbers.length).toBeGreaterThan(50);
+    expect(numbers.sort((a, b) => a - b).filter((number, index) => number !== index + 1)).toEqual([]);
+    expect(await admin.send('INCR', counters[at]!)).toBe(numbers.length + 1);
+  }
+});
+
 it('a member that lost its disk never replies as an empty cluster, and is repaired', async () => {
   const [first, , lost] = await cluster();
   const client = await first.client();
@@ -200,22 +278,26 @@ it('a member that lost its disk never replies as an empty cluster, and is repair
   expect(lost.output).toContain('former-cluster-found');
 });
 
-/** The last version that supported only link protocol 5. */
-const old = '86c2902';
-const hasOld = spawnSync('git', ['cat-file', '-e', `${old}^{commit}`], { cwd: root }).status === 0;
+/** The first release, which supports only link protocol 5, and the last one with protocol 6. */
+const oldCommits = ['86c2902', 'f5a82e91'];
+const hasOld = oldCommits.every(
+  (old) => spawnSync('git', ['cat-file', '-e', `${old}^{commit}`], { cwd: root }).status === 0,
+);
 
 /** Compiles the old version and returns its entry point. */
-function oldVersion(): string {
+function oldVersion(old: string): string {
   const folder = join(temporaryFolder(), 'old');
   mkdirSync(folder);
   const archive = execFileSync('git', ['archive', old], { cwd: root, maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x', '-C', folder], { input: archive });
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  const sources = ['server', 'bench', 'drivers', 'charts', 'results', 'bin'].flatMap((room) =>
-    readdirSync(join(folder, room), { recursive: true, encoding: 'utf8' })
-      .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
-      .map((file) => join(folder, room, file)),
-  );
+  const sources = ['server', 'bench', 'drivers', 'charts', 'results', 'platform', 'bin']
+    .filter((room) => existsSync(join(folder, room)))
+    .flatMap((room) =>
+      readdirSync(join(folder, room), { recursive: true, encoding: 'utf8' })
+        .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
+        .map((file) => join(folder, room, file)),
+    );
   // Strips types without checking them, which takes 1 s instead of 20 s.
   buildSync({
     entryPoints: sources,
@@ -227,10 +309,10 @@ function oldVersion(): string {
   return join(folder, 'dist', 'bin', 'main.js');
 }
 
-it.skipIf(!hasOld)(
-  `members of commit ${old} and of this version serve together, and are upgraded one by one${hasOld ? '' : ` (skipped: this clone's history lacks ${old}; git fetch --unshallow brings it)`}`,
-  async () => {
-    const members = await cluster(oldVersion());
+it.skipIf(!hasOld).each(oldCommits)(
+  `members of commit %s and of this version serve together, and are upgraded one by one${hasOld ? '' : " (skipped: this clone's history lacks it; git fetch --unshallow brings it)"}`,
+  async (old) => {
+    const members = await cluster(oldVersion(old));
     let round = 0;
     /** Each member writes, then reads what all members wrote. */
     const exchange = async () => {
@@ -242,6 +324,14 @@ it.skipIf(!hasOld)(
         for (let at = 0; at < clients.length; at++)
           for (let i = 0; i < 50; i++)
             expect(String((await client.get(`${at} ${i}`)).value)).toBe(`${round}`);
+      // The first release has no INCR. Old and new members must choose the same coordinator for each key.
+      if (old === oldCommits[0]) return;
+      for (const key of counters) {
+        const counts = await Promise.all([...clients, ...clients].map((client) => client.send('INCR', key)));
+        expect(counts.map(Number).sort((a, b) => a - b)).toEqual(
+          [5, 4, 3, 2, 1, 0].map((left) => 6 * round - left),
+        );
+      }
     };
     await exchange();
     for (const member of members) {
