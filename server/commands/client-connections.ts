@@ -1,6 +1,7 @@
 /**
- * Reads commands from clients and sends their replies. A client is paused if it does not read its replies, or
- * if it sends a write command before the node can accept writes. A client that is too slow is disconnected
+ * Reads commands from clients and sends their replies. A client is paused if it does not read its replies,
+ * if it sends a write command before the node can accept writes, or while a command waits for the client's own
+ * update of the same key. A client that is too slow is disconnected
  * (`ClientWatch`).
  *
  * Replies that are ready immediately are sent once the received chunk that contained their commands has been
@@ -314,7 +315,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
         refuse(client, drainingText);
         continue;
       }
-      if (this.#holdsWrites && this.#options.commands.isWrite(client)) {
+      if (this.#mustWait(client)) {
         reader.putBack();
         this.#pause(client);
         break;
@@ -338,6 +339,11 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     this.#reading = undefined;
     if (client.work !== undefined || client.multi?.state === 'running') this.#markDirty(client);
     return hasRun;
+  }
+
+  #mustWait(client: ClientSession): boolean {
+    const { commands } = this.#options;
+    return (this.#holdsWrites && commands.isWrite(client)) || commands.followsUpdate(client);
   }
 
   /**

@@ -6,6 +6,7 @@ import { immediateTicket, type RequestOutcome } from '../coordinator/index.js';
 import type { ClientPort } from '../environment.js';
 import { type CommandLimits, CommandReader, type ReplyWriter } from '../protocol/index.js';
 import { allRights, defaultUser } from './access.js';
+import type { PendingUpdates } from './pending-updates.js';
 import { ReplyQueue } from './reply-queue.js';
 
 /** The options that a client set with CLIENT TRACKING. */
@@ -54,6 +55,8 @@ export class ClientSession {
   reader: CommandReader;
   multi: MultiQueue | undefined;
   readonly replies = new ReplyQueue();
+  /** Undefined until the client's first conditional update. */
+  updates: PendingUpdates | undefined;
   /** The logged-in user and their permissions, as a mask of `right` bits that is 0 before login. */
   user = defaultUser;
   rights: number = allRights;

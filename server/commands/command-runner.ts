@@ -4,6 +4,7 @@
  * of this folder.
  */
 import assert from 'node:assert/strict';
+import { emptyRange } from '../byte-range.js';
 import type { NodeLimits } from '../node-options.js';
 import type { ServedRing } from '../peers/served-ring.js';
 import { type CommandReader, unknownWord, WordTable } from '../protocol/index.js';
@@ -50,6 +51,8 @@ export class CommandRunner {
   readonly #statistics: CommandStatistics;
   /** Indexed by command number. */
   readonly #handlers: readonly CommandHandler[];
+  /** Whether a command is a conditional update whatever its options are. */
+  readonly #isUpdate: readonly boolean[];
   readonly #authentication: AuthenticationCommands;
 
   constructor(options: CommandRunnerOptions) {
@@ -64,11 +67,13 @@ export class CommandRunner {
     const updates = new KeyUpdates({ ...options, tracking });
     this.#vnodeCommands = new VnodeCommandRunner({ ...options, updates, statistics });
     this.#authentication = new AuthenticationCommands({ ...options, tracking });
+    const values = valueCommands({ ...options, updates });
+    this.#isUpdate = commandSpecs.map(({ name }) => name in values);
     this.#handlers = handlersByNumber([
       keys.handlers,
       new SetCommands({ ...options, keys, updates }).handlers,
       expiryCommands({ ...options, keys, updates }),
-      valueCommands({ ...options, updates }),
+      values,
       new KeySpaceCommands({ ...options, tracking }).handlers,
       this.#authentication.handlers,
       connectionCommands(options.view, tracking),
@@ -97,6 +102,24 @@ export class CommandRunner {
     const number = names.find(reader.buffer, reader.starts[0]!, reader.ends[0]!);
     if (number === unknownWord) return this.#vnodeCommands.isWrite(client);
     return commandSpecs[number]!.flags.includes('write');
+  }
+
+  /**
+   * Whether the client's current command could overtake one of the client's own updates. Updates keep their
+   * order among themselves, and custom commands are updates.
+   */
+  followsUpdate({ reader, updates }: ClientSession): boolean {
+    if (updates === undefined || updates.isEmpty) return false;
+    const number = names.find(reader.buffer, reader.starts[0]!, reader.ends[0]!);
+    if (number === unknownWord || this.#isUpdate[number]) return false;
+    const [first, last, step] = commandSpecs[number]!.keys;
+    // A command that reads or writes without naming a key, such as DBSIZE, concerns all keys.
+    if (first === 0) return (neededRights[number]! & (right.read | right.write)) !== 0;
+    for (let at = first; at < reader.count && (last < 0 || at <= last); at += step) {
+      reader.argument(at, key);
+      if (updates.has(key)) return true;
+    }
+    return false;
   }
 
   /** Runs the client's current command. */
@@ -141,6 +164,7 @@ export class CommandRunner {
   }
 }
 
+const key = emptyRange();
 const names = new WordTable(commandSpecs.map((spec) => spec.name));
 const clientCommand = commandSpecs.findIndex(({ name }) => name === 'client');
 const neverQueued = ['quit', 'reset'];

@@ -17,6 +17,7 @@ import { copyOfRange } from '../storage/record.js';
 import { type ClientSession, refuse, type WriteReply } from './client-session.js';
 import { checkKey, checkValue } from './command-arguments.js';
 import type { KeyTracking } from './key-tracking.js';
+import { PendingUpdates } from './pending-updates.js';
 import { failureText } from './reply-format.js';
 
 export interface KeyUpdatesOptions {
@@ -75,7 +76,10 @@ export class KeyUpdates {
     if (tracking.isOn && client.lastCommand?.flags.includes('readonly') === true)
       tracking.reads(client, this.#key);
     const trackedKey = tracking.isOn ? copyOfRange(this.#key) : undefined;
+    client.updates ??= new PendingUpdates();
+    const pending = client.updates.begin(this.#key);
     requests.update(this.#key, update, (outcome) => {
+      client.updates!.end(pending);
       const mayHaveChanged = outcome.kind === 'failed' || (outcome.kind === 'done' && outcome.isStored);
       if (tracking.isOn && mayHaveChanged) {
         if (trackedKey !== undefined) tracking.changed(client, trackedKey);
