@@ -37,6 +37,8 @@ export const transferReportsSchema = z.object({
       from: z.string(),
       to: z.string(),
       state: z.enum(['waiting', 'sending', 'receiving', 'following']),
+      /** Older versions do not say why a transfer is waiting. */
+      reason: z.string().optional(),
       records: number,
       recordsExpected: number,
       bytes: number,
@@ -138,6 +140,7 @@ interface TransferReport {
   readonly from: string;
   readonly to: string;
   readonly state: 'waiting' | 'sending' | 'receiving' | 'following';
+  readonly reason?: string | undefined;
   readonly records: number;
   /** 0 if unknown. */
   readonly recordsExpected: number;
@@ -158,10 +161,7 @@ const barCells = 43;
 
 function transfersText(nodes: readonly NodeTransfers[]): string {
   const down = nodes.filter(({ limit }) => limit === undefined).map(({ node }) => `'${node}'`);
-  const waiting = nodes.flatMap(({ node, transfers }) => {
-    const count = transfers.filter(({ state }) => state === 'waiting').length;
-    return count === 0 ? [] : [`'${node}' waiting to handoff ${count} partition${count === 1 ? '' : 's'}`];
-  });
+  const waiting = nodes.flatMap(waitingLines);
   // Both ends report a transfer, but only the sender knows its progress.
   const active = nodes.flatMap(({ transfers }) => transfers.filter(({ state }) => state === 'sending'));
   return [
@@ -171,6 +171,21 @@ function transfersText(nodes: readonly NodeTransfers[]): string {
     ...(active.length === 0 ? [] : ['', 'Active Transfers:']),
     ...active.flatMap(transferLines),
   ].join('\n');
+}
+
+/** Returns Riak Core's line for a member's waiting transfers, and below it one line per receiver and reason. */
+function waitingLines({ node, transfers }: NodeTransfers): string[] {
+  const waiting = transfers.filter(({ state }) => state === 'waiting');
+  if (waiting.length === 0) return [];
+  const counts = new Map<string, number>();
+  for (const { to, reason } of waiting) {
+    const line = `to '${to}': ${reason}`;
+    if (reason !== undefined) counts.set(line, (counts.get(line) ?? 0) + 1);
+  }
+  return [
+    `'${node}' waiting to handoff ${waiting.length} partition${waiting.length === 1 ? '' : 's'}`,
+    ...Array.from(counts, ([line, count]) => `  ${count} ${line}`),
+  ];
 }
 
 function transferLimitText(nodes: readonly NodeTransfers[]): string {

@@ -72,6 +72,11 @@ export class KeySearches {
     this.#options = options;
   }
 
+  /** The number of searches in progress. */
+  get count(): number {
+    return this.#running.size;
+  }
+
   /** Calls `done` exactly once, possibly synchronously. */
   find(request: SearchRequest, done: (outcome: SearchOutcome) => void): void {
     const { searchesMax, random } = this.#options;

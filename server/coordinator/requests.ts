@@ -326,6 +326,10 @@ export class Requests<Client> {
     return this.#pending.waiting + this.#open.waiting + updates;
   }
 
+  get isIdle(): boolean {
+    return this.waiting === 0 && this.#searches.count === 0;
+  }
+
   /** Returns name-value pairs for INFO and metrics. */
   counters(): readonly (readonly [name: string, value: number])[] {
     return [

@@ -310,7 +310,10 @@ export class Handoff {
     const outgoing = this.#transfers.outgoing;
     const waiting = pending
       .filter((due) => !outgoing.some(({ options }) => isSameTransfer(options, due)))
-      .map((due) => waitingStatus(self, due, vnodes.existing(due.position)?.storage.count ?? 0));
+      .map((due) => {
+        const records = vnodes.existing(due.position)?.storage.count ?? 0;
+        return waitingStatus(self, due, records, this.#whyWaiting(due));
+      });
     return [
       ...outgoing.map((transfer) => outgoingStatus(self, transfer, now)),
       ...this.#transfers.incoming.map((transfer) => incomingStatus(self, transfer, now)),
@@ -361,7 +364,6 @@ export class Handoff {
       repairRequests: this.#antiEntropy.repairRequests,
       resizeTransfers: this.#resize.pending(),
       isDeparting: (position) => this.#ownership.has(position),
-      isRefilling: (position) => this.#antiEntropy.repair.isRefilling(position),
     });
   }
 
@@ -389,12 +391,31 @@ export class Handoff {
     return this.#isNextOwner(position) || this.#ring.ownerOf(position) !== target;
   }
 
+  /** Returns the obstacle that an operator would have to remove first. */
+  #whyWaiting(due: PendingTransfer): string {
+    const { incarnationOf, isPaused } = this.#options;
+    const { outgoingMax } = this.#limits;
+    if (incarnationOf(due.target) === undefined) return 'the receiver cannot be reached';
+    if (outgoingMax === 0) return "the sender's transfer-limit is 0";
+    if (isPaused?.() === true) return 'the sender is still creating replicas for the larger cluster';
+    if (this.#isIncomplete(due)) return 'the sender is still restoring the partition from the other members';
+    const failure = this.#retries.reasonOf(transferName(due)) ?? this.#retries.reasonOf(` ${due.target}`);
+    if (failure !== undefined) return failure;
+    if (!this.#transfers.hasFreeSlot) return `the sender is at its transfer-limit of ${outgoingMax}`;
+    return this.#transfers.throttle.isBusy ? 'client requests go first' : 'the transfer is about to start';
+  }
+
+  /** A partition is not handed off while it is missing records. */
+  #isIncomplete({ kind, position }: PendingTransfer): boolean {
+    return kind === 'ownership' && this.#antiEntropy.repair.isRefilling(position);
+  }
+
   /** Returns the task for a pending transfer, or undefined if it cannot start yet. */
   #taskOf(due: PendingTransfer, nowMs: number): TransferTask | undefined {
     const { incarnationOf, vnodes } = this.#options;
     const { kind, position, target, since } = due;
     const targetIncarnation = incarnationOf(target);
-    if (targetIncarnation === undefined) return undefined;
+    if (targetIncarnation === undefined || this.#isIncomplete(due)) return undefined;
     if (this.#transfers.outgoing.some(({ options }) => isSameTransfer(options, due))) return undefined;
     if (!this.#retries.isDue(transferName(due), nowMs) || !this.#retries.isDue(` ${target}`, nowMs))
       return undefined;
@@ -444,10 +465,10 @@ export class Handoff {
     if (isComplete) repairDamaged(transfer, this.#options);
     if (request !== undefined && isComplete) this.#antiEntropy.sent(request);
     const wasRedundant = kind === 'hinted' && isComplete && transfer.ackedRecords === 0;
-    if (wasRedundant) this.#retries.failed(name, nowMs());
+    if (wasRedundant) this.#retries.failed(name, nowMs(), 'the receiver already had these records');
     else if (isComplete) this.#retries.forget((what) => what === name || what === ` ${target}`);
-    else if (transfer.isRefusedBusy) this.#retries.postponed(` ${target}`, nowMs());
-    else this.#retries.failed(name, nowMs());
+    else if (transfer.isRefusedBusy) this.#retries.postponed(` ${target}`, nowMs(), transfer.reason);
+    else this.#retries.failed(name, nowMs(), `the last attempt failed: ${transfer.reason}`);
     this.#checkAtMs = 0;
   }
 

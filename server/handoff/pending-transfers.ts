@@ -27,8 +27,6 @@ interface PendingTransfersOptions {
   readonly resizeTransfers: readonly PendingTransfer[];
   /** Whether a partition is moving to another owner, or has moved and is being deleted here. */
   isDeparting(position: number): boolean;
-  /** Whether a partition is missing records here. A partition is not handed off until it is complete. */
-  isRefilling(position: number): boolean;
 }
 
 /**
@@ -36,14 +34,14 @@ interface PendingTransfersOptions {
  * requests.
  */
 export function pendingTransfers(options: PendingTransfersOptions): PendingTransfer[] {
-  const { self, ring, vnodes, repairRequests, resizeTransfers, isDeparting, isRefilling } = options;
+  const { self, ring, vnodes, repairRequests, resizeTransfers, isDeparting } = options;
   const repairs = repairRequests.map((request): PendingTransfer => {
     const { position, target } = request;
     return { kind: 'repair', position, target, since: 0, request };
   });
   const pending: PendingTransfer[] = [...repairs, ...resizeTransfers];
   for (const [position, { nextOwner, since }] of ring.transitions)
-    if (ring.ownerOf(position) === self && !isRefilling(position))
+    if (ring.ownerOf(position) === self)
       pending.push({ kind: 'ownership', position, target: nextOwner, since });
   for (const { position, storage, hasHints } of vnodes.running()) {
     const owner = ring.ownerOf(position);
@@ -75,6 +73,7 @@ export function isSameTransfer(
 interface Wait {
   readonly untilMs: number;
   readonly lengthMs: number;
+  readonly reason: string;
 }
 
 /** Exponential backoff with 50% jitter. `what` names a transfer or a member. */
@@ -93,21 +92,23 @@ export class RetrySchedule {
     return wait === undefined || nowMs >= wait.untilMs;
   }
 
+  /** Returns why the last attempt did not succeed, unless that has been forgotten. */
+  reasonOf(what: string): string | undefined {
+    return this.#waits.get(what)?.reason;
+  }
+
   /** Schedules a retry after twice the previous delay. */
-  failed(what: string, nowMs: number): void {
+  failed(what: string, nowMs: number, reason: string): void {
     const { retryFirstMs, retryLastMs } = this.#limits;
     const before = this.#waits.get(what);
     const lengthMs = before === undefined ? retryFirstMs : Math.min(before.lengthMs * 2, retryLastMs);
-    this.#waits.set(what, { untilMs: nowMs + lengthMs * (0.5 + this.#random() / 2), lengthMs });
+    this.#waits.set(what, { untilMs: nowMs + lengthMs * (0.5 + this.#random() / 2), lengthMs, reason });
   }
 
   /** Schedules a retry after a short delay, because the receiver was busy. */
-  postponed(what: string, nowMs: number): void {
-    const { retryFirstMs } = this.#limits;
-    this.#waits.set(what, {
-      untilMs: nowMs + retryFirstMs * (0.5 + this.#random() / 2),
-      lengthMs: retryFirstMs,
-    });
+  postponed(what: string, nowMs: number, reason: string): void {
+    const { retryFirstMs: lengthMs } = this.#limits;
+    this.#waits.set(what, { untilMs: nowMs + lengthMs * (0.5 + this.#random() / 2), lengthMs, reason });
   }
 
   /** Resets the delays of all matching names. */
@@ -122,10 +123,12 @@ export interface TransferStatus {
   readonly from: NodeName;
   readonly to: NodeName;
   /**
-   * `waiting` means that the receiver is down or busy, or this node is at its transfer limit. `following`
-   * means that all records have arrived, and changes are forwarded until the receiver owns the partition.
+   * `following` means that all records have arrived, and changes are forwarded until the receiver owns the
+   * partition.
    */
   readonly state: 'waiting' | 'sending' | 'receiving' | 'following';
+  /** Why the transfer is `waiting`. */
+  readonly reason?: string;
   /** How many records are durable on the receiver, and the estimated total (0 if unknown). */
   readonly records: number;
   readonly recordsExpected: number;
@@ -171,7 +174,12 @@ export function incomingStatus(self: NodeName, transfer: IncomingTransfer, nowMs
   };
 }
 
-export function waitingStatus(self: NodeName, due: PendingTransfer, recordsExpected: number): TransferStatus {
+export function waitingStatus(
+  self: NodeName,
+  due: PendingTransfer,
+  recordsExpected: number,
+  reason: string,
+): TransferStatus {
   const { kind, position, target } = due;
   return {
     kind,
@@ -179,6 +187,7 @@ export function waitingStatus(self: NodeName, due: PendingTransfer, recordsExpec
     from: self,
     to: target,
     state: 'waiting',
+    reason,
     records: 0,
     recordsExpected,
     bytes: 0,

@@ -32,7 +32,7 @@ export interface MembershipView {
    * takeovers.
    */
   readonly takeoverTimeoutMs: number;
-  /** Whether this node's vnodes have handed off all records that other members need. */
+  /** Whether this node has handed off all records that other members need, and has finished its requests. */
   readonly isDrained: () => boolean;
   /**
    * Whether to finalize completed transitions now, instead of waiting for the transitions still in progress.
@@ -80,11 +80,16 @@ export function completeTransition(state: ClusterState, position: number, owner:
 function withOwnStatus(state: ClusterState, self: NodeName, view: MembershipView): ClusterState {
   const status = state.members.get(self)?.status;
   if (status === 'down') return withMember(state, self, { status: 'joining', writer: self, isRejoin: true });
-  if (status !== 'leaving' || !view.isDrained() || !isRingReady(state)) return state;
-  if (membersWith(state, 'valid').length === 0) return state;
-  const { decision } = state;
-  if (decision.owners.includes(self) || futureOwners(decision).includes(self)) return state;
+  if (!mayExit(state, self) || !view.isDrained()) return state;
   return withMember(state, self, { status: 'exiting', writer: self });
+}
+
+/** Whether a member is leaving, owns nothing any more, and all members know that. */
+export function mayExit(state: ClusterState, self: NodeName): boolean {
+  if (state.members.get(self)?.status !== 'leaving' || !isRingReady(state)) return false;
+  if (membersWith(state, 'valid').length === 0) return false;
+  const { decision } = state;
+  return !decision.owners.includes(self) && !futureOwners(decision).includes(self);
 }
 
 /** Whether there is a claimant that may decide and has not been down for too long. */

@@ -1,6 +1,6 @@
 /** Membership: members, partition owners, gossip, claim, staging, plan and commit. This code does no I/O. */
 
-export { completeTransition, isAtRest, tick } from './claimant.js';
+export { completeTransition, isAtRest, mayExit, tick } from './claimant.js';
 export {
   coreDigest,
   decodeDelta,
@@ -71,7 +71,7 @@ export {
   type PlanResult,
   planChanges,
 } from './plan.js';
-export { isFilledFrom, abortResize } from './resize.js';
+export { abortResize, isFilledFrom } from './resize.js';
 export { type RingDisk, RingFiles } from './ring-file.js';
 export {
   isRingReady,

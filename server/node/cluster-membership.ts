@@ -55,7 +55,7 @@ interface ClusterMembershipOptions {
   registry: MemberRegistry;
   links: PeerLinks;
   environment: Environment;
-  /** Whether this node's vnodes have handed off every record that belongs to another member. */
+  /** See MembershipView. */
   isDrained(): boolean;
   /** Whether the state may be sent to other members. Sending is only safe once the state has been saved. */
   maySend(): boolean;

@@ -14,6 +14,7 @@ import type { Handoff } from '../handoff/index.js';
 import {
   type ClusterState,
   isAlone,
+  mayExit,
   membersWith,
   parseAddress,
   ringEpoch,
@@ -29,7 +30,13 @@ import { MemberRegistry } from '../peers/member-registry.js';
 import type { Peer } from '../peers/peer.js';
 import { PeerLinks } from '../peers/peer-links.js';
 import { ServedRing } from '../peers/served-ring.js';
-import { handoverSince, type LinkMessage, linkProtocolOldest, linkProtocolVersion, messageKind } from '../protocol/index.js';
+import {
+  handoverSince,
+  type LinkMessage,
+  linkProtocolOldest,
+  linkProtocolVersion,
+  messageKind,
+} from '../protocol/index.js';
 import { encodeRing, type NodeName } from '../ring/index.js';
 import { CatchUp } from './catch-up.js';
 import { ClusterMembership, type ClusterSaver } from './cluster-membership.js';
@@ -47,7 +54,8 @@ interface NodeClusterOptions {
   onDown(member: number): void;
   /** Called when the served ring or any other part of the cluster state has changed. */
   onChange(): void;
-  /** These two are only called after the node has been fully constructed. */
+  /** Whether no request is pending. This and the next two are only called once the node is constructed. */
+  isIdle(): boolean;
   handoff(): Handoff;
   handover(): Handover;
 }
@@ -63,6 +71,8 @@ export class NodeCluster {
   readonly #peerRequests: PeerRequests;
   readonly #catchUp: CatchUp;
   readonly #settings: MemberSettings;
+  /** When this node last served clients before it began to exit. */
+  #servedMs = 0;
   #isRejoining = false;
   #hasWarnedOfOldData = false;
 
@@ -129,7 +139,7 @@ export class NodeCluster {
   }
 
   #createMembership(): ClusterMembership {
-    const { node, environment, saver, handoff } = this.#options;
+    const { node, environment, saver } = this.#options;
     return new ClusterMembership({
       self: node.name,
       state: node.state,
@@ -137,7 +147,7 @@ export class NodeCluster {
       registry: this.registry,
       links: this.links,
       environment,
-      isDrained: () => handoff().isDrained && this.#isHandedOver,
+      isDrained: () => this.served.isExiting && this.#hasHandedAllOver && this.#hasFinishedRequests,
       maySend: () => !saver.isBehind,
       rejoin: (place) => this.#rejoin(place),
       onFormerCluster: (clusterId) => {
@@ -235,9 +245,17 @@ export class NodeCluster {
     return [...new Set([...this.served.ring.members.map(numberOf), ...joining])];
   }
 
-  /** Whether the handover for the newest ring is complete. The served ring lags while a state is applied. */
-  get #isHandedOver(): boolean {
-    return this.served.ring.epoch === ringEpoch(this.state.decision) && this.#options.handover().isComplete;
+  /** Whether other members have this node's records and roles. The served ring lags while a state is applied. */
+  get #hasHandedAllOver(): boolean {
+    const { handoff, handover } = this.#options;
+    const isCurrent = this.served.ring.epoch === ringEpoch(this.state.decision);
+    return isCurrent && handoff().isDrained && handover().isComplete;
+  }
+
+  /** A client that does not read its replies can keep a scan open forever, so the wait has a limit. */
+  get #hasFinishedRequests(): boolean {
+    const { isIdle, environment, limits } = this.#options;
+    return isIdle() || environment.nowMs() - this.#servedMs > limits.requestTimeoutMs;
   }
 
   /** Whether enough members, including this node, are reachable to form a quorum. */
@@ -363,6 +381,8 @@ export class NodeCluster {
 
   tick(nowMs: number): void {
     if (this.served.isReturning && this.#isRefilled) this.served.returned();
+    this.served.isExiting = mayExit(this.state, this.name) && this.#hasHandedAllOver;
+    if (!this.served.isExiting) this.#servedMs = nowMs;
     this.#membership.tick(nowMs);
     this.admin.tick();
     this.#peerRequests.tick(nowMs);

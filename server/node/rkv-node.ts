@@ -152,6 +152,7 @@ export class RkvNode implements NodeView {
         this.#records.handoff.memberDown(nameOf(member));
       },
       onChange: () => this.#clusterChanged(),
+      isIdle: () => this.#requests.isIdle && this.#coverage.reads.count === 0,
       handoff: () => this.#records.handoff,
       handover: () => this.#roles.handover,
     });

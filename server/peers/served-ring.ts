@@ -16,7 +16,11 @@ interface ServedRingOptions {
   registry: MemberRegistry;
 }
 
+const leftText = 'this node has left its cluster';
+
 export class ServedRing implements RingHolder {
+  /** Set while a leaving node finishes its last requests, just before it exits. */
+  isExiting = false;
   readonly #options: ServedRingOptions;
   #state: ClusterState;
   #ring: Ring;
@@ -43,8 +47,9 @@ export class ServedRing implements RingHolder {
 
   /** Why this node is not serving keys, or undefined if it is. */
   get closedBecause(): string | undefined {
-    if (this.#closedBecause !== undefined || !this.#isReturning) return this.#closedBecause;
-    return 'this node has lost its data and is restoring it from the other members';
+    if (this.#closedBecause !== undefined) return this.#closedBecause;
+    if (this.#isReturning) return 'this node has lost its data and is restoring it from the other members';
+    return this.isExiting ? leftText : undefined;
   }
 
   /**
@@ -120,7 +125,7 @@ export class ServedRing implements RingHolder {
     if (this.#formerCluster !== undefined)
       return `this node has lost its data and is waiting to rejoin cluster ${this.#formerCluster}`;
     return hasLeft(state, self) || state.members.get(self)?.status === 'exiting'
-      ? 'this node has left its cluster'
+      ? leftText
       : 'this node is joining a cluster and is not a member yet';
   }
 }

@@ -131,7 +131,9 @@ function runChanges(seed: number): void {
   const { violations, changes, requests } = result;
   const verdict = violations.length === 0 ? 'ok' : `${violations[0]!.id} BROKEN`;
   const made = `changes: ${changes.join(' ') || 'none'}`;
-  say(`seed ${seed}, planned: ${verdict}, ${requests} requests; ${describePlannedSettings(settings)}; ${made}`);
+  say(
+    `seed ${seed}, planned: ${verdict}, ${requests} requests; ${describePlannedSettings(settings)}; ${made}`,
+  );
   report.addPlanned(seed, result);
   if (violations.length === 0) return;
   const flags = `${given.nodes === undefined ? '' : ` --nodes ${given.nodes}`}${storageFlag()}`;

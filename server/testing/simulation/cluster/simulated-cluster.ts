@@ -51,6 +51,10 @@ export interface SimulatedClusterOptions {
   readonly createMemory?: ((partition: number, node: string) => Storage) | undefined;
   /** User-defined vnode commands. */
   readonly vnodeCommands?: VnodeCommands;
+  /** Overrides settings for the next start of one node. */
+  readonly settingsOf?: (
+    node: number,
+  ) => Pick<SimulatedClusterOptions, 'quorum' | 'consistency' | 'vnodeCommands'>;
   /** Wraps each storage that a node creates, to observe its writes. */
   readonly wrapStorage?: (storage: Storage, node: number, partition: number) => Storage;
   /** Called when a node loses data. */
@@ -272,8 +276,9 @@ export class SimulatedCluster {
   restart(number: number, first?: ClusterState): void {
     const machine = this.machines[number]!;
     assert(machine.node === undefined, `node ${number} does not run`);
-    const { quorum = { n: 3, r: 2, w: 2 }, limits, linkTimes, membershipTimes, wrapStorage } = this.#options;
-    const { consistency, coverageLimits, handoffLimits, vnodeCommands } = this.#options;
+    const options = { ...this.#options, ...this.#options.settingsOf?.(number) };
+    const { quorum = { n: 3, r: 2, w: 2 }, limits, linkTimes, membershipTimes, wrapStorage } = options;
+    const { consistency, coverageLimits, handoffLimits, vnodeCommands } = options;
     const { createMemory = () => new MemoryStorage() } = this.#options;
     const disk = this.disks[number];
     disk?.begin(machine.wallMs);

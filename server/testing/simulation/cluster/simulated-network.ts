@@ -114,6 +114,11 @@ export class SimulatedNetwork {
     this.#break(({ from, to }) => (from === a && to === b) || (from === b && to === a));
   }
 
+  /** Closes only the connection that one node has opened to another. */
+  breakFrom(a: number, b: number): void {
+    this.#break(({ from, to }) => from === a && to === b);
+  }
+
   /** Closes all connections of a node that has exited. */
   breakOf(number: number): void {
     this.#break(({ from, to }) => from === number || to === number);

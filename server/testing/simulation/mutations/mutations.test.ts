@@ -41,7 +41,8 @@ describe('a mutation', () => {
   });
 
   it.each(plannedMutations)('$name is found by planned changes, which pass without it: $bug', (mutation) => {
-    const run = (seed: number) => runPlanned({ ...drawPlannedSettings(seed), ...mutation.settings }).violations;
+    const run = (seed: number) =>
+      runPlanned({ ...drawPlannedSettings(seed), ...mutation.settings }).violations;
     restore = mutation.apply();
     const seeds = Array.from({ length: mutation.seeds }, (_, i) => i + 1);
     const seed = seeds.find((one) => mutation.breaks.includes(run(one)[0]?.id ?? ''));

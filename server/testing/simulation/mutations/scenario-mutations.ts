@@ -112,8 +112,8 @@ const scenarioRepairMutations: readonly ScenarioMutation[] = [
         RetrySchedule.prototype,
         'failed',
         (failed) =>
-          function giveUp(this: RetrySchedule, what: string) {
-            failed.call(this, what, Number.POSITIVE_INFINITY);
+          function giveUp(this: RetrySchedule, what: string, _nowMs: number, reason: string) {
+            failed.call(this, what, Number.POSITIVE_INFINITY, reason);
           },
       ),
   },

@@ -36,7 +36,9 @@ function wrongUpdate(key: string, updates: readonly RecordedRequest[]): Violatio
   }
   if (!key.startsWith('own')) return wrongPlace(updates);
   const missed = updates.find(({ reply, expected }) => expected !== undefined && reply !== expected);
-  return missed && violation('I66', missed, `instead of ${missed.expected}, so it missed the client's last write`);
+  return (
+    missed && violation('I66', missed, `instead of ${missed.expected}, so it missed the client's last write`)
+  );
 }
 
 function wrongPlace(updates: readonly RecordedRequest[]): Violation | undefined {
@@ -44,7 +46,8 @@ function wrongPlace(updates: readonly RecordedRequest[]): Violation | undefined 
   let latestCall = inOrder[0]!;
   for (const [index, update] of inOrder.entries()) {
     const place = Number(update.reply);
-    if (place <= index) return violation('I66', update, `as did ${textOf(inOrder[index - 1]!)}: one was lost`);
+    if (place <= index)
+      return violation('I66', update, `as did ${textOf(inOrder[index - 1]!)}: one was lost`);
     if (place > index + 1) return violation('I66', update, `but nobody got ${index + 1}: one was repeated`);
     if (update.returnMs < latestCall.callMs)
       return violation('I66', update, `before the start of ${textOf(latestCall)}`);

@@ -5,7 +5,15 @@ import { RandomStream } from '../cluster/random-stream.js';
 import type { SimulatedClusterOptions } from '../cluster/simulated-cluster.js';
 import { type NetworkTimes, networkTimesDefault } from '../cluster/simulated-network.js';
 
-export const changeKinds = ['join', 'leave', 'replace', 'resize', 'rebalance', 'restart', 'new-disk'] as const;
+export const changeKinds = [
+  'join',
+  'leave',
+  'replace',
+  'resize',
+  'rebalance',
+  'restart',
+  'new-disk',
+] as const;
 
 export type ChangeKind = (typeof changeKinds)[number];
 

@@ -32,7 +32,8 @@ export class Report {
   addPlanned(seed: number, result: PlannedResult): void {
     this.#addSeed(seed, result);
     this.plannedRequests += result.requests;
-    for (const kind of result.changes) this.plannedChanges.set(kind, (this.plannedChanges.get(kind) ?? 0) + 1);
+    for (const kind of result.changes)
+      this.plannedChanges.set(kind, (this.plannedChanges.get(kind) ?? 0) + 1);
   }
 
   #addSeed(seed: number, result: RunResult | PlannedResult): void {
