@@ -1,5 +1,6 @@
 # A benchmark as a Job, with its agents as a parallel Job. It needs Kubernetes 1.29 or newer, and the Secret that
-# ../guides/distribute-the-load.md describes. Set `image`, the endpoint and the load.
+# ../guides/distribute-the-load.md describes. Set `image`, the endpoint and the load. The pods meet the Pod Security
+# Standard `restricted`.
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -28,12 +29,19 @@ spec:
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        # This makes the results volume writable.
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
       initContainers:
         # NATS runs as a sidecar, so it ends with the run.
         - name: nats
           image: nats:2.10
           restartPolicy: Always
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           args: [--port=4222, --user=$(NATS_USER), --pass=$(NATS_PASSWORD)]
           envFrom: [{ secretRef: { name: rkv-bench } }]
           startupProbe: { tcpSocket: { port: 4222 }, periodSeconds: 1, failureThreshold: 30 }
@@ -41,6 +49,7 @@ spec:
         - name: run
           image: rkv
           imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           args:
             - bench
             - run
@@ -75,7 +84,11 @@ spec:
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000 }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -85,6 +98,7 @@ spec:
         - name: wait-for-nats
           image: rkv
           imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           command:
             - node
             - -e
@@ -93,6 +107,7 @@ spec:
         - name: agent
           image: rkv
           imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           args: [agent, --once, '--nats=nats://rkv-nats:4222']
           envFrom: [{ secretRef: { name: rkv-bench } }]
           # There is no CPU limit, because throttling would show up as latency.
