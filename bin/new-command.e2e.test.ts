@@ -1,7 +1,9 @@
-import { appendFile, readdir } from 'node:fs/promises';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFile, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
+import { runRkv, until, withFolder } from '../bench/testing/run-rkv.js';
 
 test('a new driver and a new configuration run unchanged', async () => {
   await withFolder(async (folder) => {
@@ -52,5 +54,38 @@ test('the storage, command and app templates pass their tests and run in a serve
       ),
     });
     expect((await runRkv(['new', 'app', 'shop'], folder)).stderr).toContain('"shop" already exists');
+  });
+});
+
+test('nothing suggests npx in a folder where rkv is not installed', async () => {
+  await withFolder(async (folder) => {
+    for (const kind of ['driver', 'bench', 'storage', 'vnode', 'app'])
+      expect((await runRkv(['new', kind, kind], folder)).stdout).toContain('Run it with: rkv ');
+    const files = (await readdir(folder, { recursive: true })).filter((file) => file !== 'app');
+    for (const file of files) expect(await readFile(join(folder, file), 'utf8'), file).not.toContain('npx');
+  });
+});
+
+test('a new app installs without a registry, and npm start runs its cluster', async () => {
+  await withFolder(async (folder) => {
+    await runRkv(['new', 'app', 'shop'], folder);
+    const cwd = join(folder, 'shop');
+    // The checkout's `prepare` script could rebuild dist/ while other tests use it.
+    execFileSync('npm', ['install', '--offline', '--ignore-scripts'], { cwd });
+    const npm = spawn('npm', ['start', '--', '--base-port', '0'], { cwd, detached: true });
+    const closed = once(npm, 'close');
+    let printed = '';
+    for (const stream of [npm.stdout, npm.stderr])
+      stream.on('data', (text) => {
+        printed += text;
+      });
+    try {
+      const port = await until('the cluster', () => /node3@\S+ .*:(\d+)/.exec(printed)?.[1], 60_000);
+      const { stdout } = await runRkv(['put', 'k', 'v', '--port', port]);
+      expect(stdout, printed).toMatch(/^ok/);
+    } finally {
+      process.kill(-npm.pid!, 'SIGTERM');
+      await closed;
+    }
   });
 });

@@ -2,10 +2,10 @@
 // imports rewritten for a user's project.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { CommandModule } from 'yargs';
 import { ConfigurationError } from '../platform/configuration-error.js';
 import { reasonOf } from '../platform/rkv-error.js';
+import { canLinkCommand, commandIn, dependencyFor, root } from './installation.js';
 
 const kinds = ['driver', 'bench', 'storage', 'vnode', 'app'] as const;
 type Kind = (typeof kinds)[number];
@@ -15,12 +15,9 @@ interface NewArguments {
   name: string;
 }
 
-/** The package root, which contains the templates. */
-const root = fileURLToPath(new URL('../..', import.meta.url));
-
 const templateBench = `import type { BenchConfigInput } from 'rkv';
 
-// npx rkv bench check NAME.bench.ts; npx rkv bench run --config NAME.bench.ts
+// rkv bench check NAME.bench.ts; rkv bench run --config NAME.bench.ts
 export default {
   driver: 'rkv',
   concurrentWorkers: 10,
@@ -49,7 +46,7 @@ export const newCommand: CommandModule<object, NewArguments> = {
     if (!/^[A-Za-z0-9][A-Za-z0-9_-]*$/.test(basename(name)))
       refuse(`"${name}" is not a valid file name; use letters, digits, - and _`);
     if (!existsSync(dirname(name))) refuse(`the folder "${dirname(name)}" does not exist; create it first`);
-    const { files, next } = creations[kind](name);
+    const { files, next } = creations[kind](name, commandIn(process.cwd()));
     const present = [...(kind === 'app' ? [name] : []), ...Object.keys(files)].find((file) =>
       existsSync(file),
     );
@@ -68,37 +65,38 @@ interface Creation {
   readonly next: string;
 }
 
-const creations: Readonly<Record<Kind, (name: string) => Creation>> = {
-  driver: (name) => ({
+/** `rkv` is the command that starts this rkv in the current folder. */
+const creations: Readonly<Record<Kind, (name: string, rkv: string) => Creation>> = {
+  driver: (name, rkv) => ({
     files: { [`${name}.ts`]: driverText(basename(name)) },
-    next: `Run it with: npx rkv bench run --driver ${pathOf(name)}.ts`,
+    next: `Run it with: ${rkv} bench run --driver ${pathOf(name)}.ts`,
   }),
-  bench: (name) => ({
+  bench: (name, rkv) => ({
     files: { [`${name}.bench.ts`]: templateBench.replaceAll('NAME', name) },
-    next: `Run it with: npx rkv bench run --config ${name}.bench.ts`,
+    next: `Run it with: ${rkv} bench run --config ${name}.bench.ts`,
   }),
-  storage: (name) => extension('storage', name),
-  vnode: (name) => extension('vnode', name),
-  app: (name) => ({
+  storage: (name, rkv) => extension('storage', name, rkv),
+  vnode: (name, rkv) => extension('vnode', name, rkv),
+  app: (name, rkv) => ({
     files: {
-      [join(name, 'package.json')]: manifestText(basename(name)),
+      ...npmFiles(name),
       [join(name, 'storage.ts')]: extensionText('storage'),
       [join(name, 'storage.test.ts')]: extensionText('storage-test'),
       [join(name, 'vnode.ts')]: extensionText('vnode'),
       [join(name, 'vnode.test.ts')]: extensionText('vnode-test'),
       [join(name, 'cluster.test.ts')]: extensionText('cluster-test'),
     },
-    next: `Test it with: npx rkv test ${name}\nRun it with: npx rkv cluster --storage ${name}/storage.ts --vnode ${name}/vnode.ts`,
+    next: `Test it with: ${rkv} test ${name}\nRun it with: ${rkv} cluster --storage ${name}/storage.ts --vnode ${name}/vnode.ts\nOr, in ${name}: npm install, then npm test or npm start`,
   }),
 };
 
-function extension(kind: 'storage' | 'vnode', name: string): Creation {
+function extension(kind: 'storage' | 'vnode', name: string, rkv: string): Creation {
   const test = extensionText(`${kind}-test`)
     .replaceAll(`./${kind}.js`, `./${basename(name)}.js`)
     .replaceAll(`${kind}.test.ts`, `${name}.test.ts`);
   return {
     files: { [`${name}.ts`]: extensionText(kind), [`${name}.test.ts`]: test },
-    next: `Test it with: npx rkv test ${name}.test.ts\nRun it with: npx rkv server --${kind} ${pathOf(name)}.ts`,
+    next: `Test it with: ${rkv} test ${name}.test.ts\nRun it with: ${rkv} server --${kind} ${pathOf(name)}.ts`,
   };
 }
 
@@ -111,11 +109,25 @@ function extensionText(template: string): string {
   return text.replace(/'\.\.\/[^']*'/g, "'rkv/server'");
 }
 
-function manifestText(name: string): string {
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
-  const scripts = { start: 'rkv cluster --storage storage.ts --vnode vnode.ts', test: 'rkv test' };
-  const manifest = { name, private: true, type: 'module', scripts, dependencies: { rkv: version } };
-  return `${JSON.stringify(manifest, null, 2)}\n`;
+const npmrcText = `# npm cannot link the rkv command, because it may not change the permissions of rkv's files.
+# Delete this file if you change the dependency to a tarball or a Git URL.
+bin-links=false
+`;
+
+function npmFiles(folder: string): Record<string, string> {
+  const isLinked = canLinkCommand();
+  const rkv = isLinked ? 'rkv' : 'node node_modules/rkv/bin/rkv.js';
+  const manifest = {
+    name: basename(folder),
+    private: true,
+    type: 'module',
+    scripts: { start: `${rkv} cluster --storage storage.ts --vnode vnode.ts`, test: `${rkv} test` },
+    dependencies: { rkv: dependencyFor(folder) },
+  };
+  return {
+    [join(folder, 'package.json')]: `${JSON.stringify(manifest, null, 2)}\n`,
+    ...(isLinked ? {} : { [join(folder, '.npmrc')]: npmrcText }),
+  };
 }
 
 function driverText(name: string): string {

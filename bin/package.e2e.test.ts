@@ -1,6 +1,15 @@
 // Checks the contents of the npm package, and the `rkv` command when it is installed in another project.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { builtinModules } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
@@ -14,6 +23,8 @@ const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as
   peerDependencies: Record<string, string>;
 };
 let folder: string;
+/** A project that has installed the package. */
+let project: string;
 /** Paths in the package, with `/` on every system. */
 let files: Set<string>;
 
@@ -24,9 +35,15 @@ beforeAll(() => {
   // npm 11 prints an object keyed by package name, and earlier versions print an array.
   const [packed] = Object.values(printed) as { filename: string; files: { path: string }[] }[];
   files = new Set(packed!.files.map(({ path }) => path));
-  const installed = join(folder, 'project', 'node_modules', 'rkv');
+  project = join(folder, 'project');
+  const installed = join(project, 'node_modules', 'rkv');
   mkdirSync(installed, { recursive: true });
   execFileSync('tar', ['-xzf', join(folder, packed!.filename), '-C', installed, '--strip-components=1']);
+  writeFileSync(join(project, 'package.json'), '{ "name": "project", "version": "9.9.9" }');
+  // This checkout's node_modules replaces the dependencies that npm would install.
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+  mkdirSync(join(project, 'node_modules', '.bin'));
+  symlinkSync('../rkv/bin/rkv.js', join(project, 'node_modules', '.bin', 'rkv'));
 });
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -91,14 +108,42 @@ describe('the npm package', () => {
 });
 
 test('rkv --version prints rkv’s version, not that of the enclosing project', () => {
-  const project = join(folder, 'project');
-  writeFileSync(join(project, 'package.json'), '{ "name": "project", "version": "9.9.9" }');
-  // This checkout's node_modules replaces the dependencies that npm would install.
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  mkdirSync(join(project, 'node_modules', '.bin'));
-  symlinkSync('../rkv/bin/rkv.js', join(project, 'node_modules', '.bin', 'rkv'));
   const printed = execFileSync('npx', ['--no', '--', 'rkv', '--version'], { cwd: project, encoding: 'utf8' });
   expect(printed.trim()).toBe(manifest.version);
+});
+
+describe('a new app depends on the installed rkv that created it', () => {
+  const create = (cwd: string) =>
+    execFileSync(join(project, 'node_modules', '.bin', 'rkv'), ['new', 'app', 'shop'], {
+      cwd,
+      encoding: 'utf8',
+    });
+  const npm = (cwd: string, ...args: string[]) =>
+    execFileSync('npm', [...args, '--offline'], { cwd, encoding: 'utf8', stdio: 'pipe' });
+
+  test('inside the project that installed rkv, even after the project has moved', () => {
+    expect(create(project)).toContain('npx rkv test shop');
+    const moved = join(folder, 'moved');
+    renameSync(project, moved);
+    try {
+      npm(join(moved, 'shop'), 'install');
+      expect(npm(join(moved, 'shop'), 'test')).toContain('a write to one node can be read from the others');
+    } finally {
+      renameSync(moved, project);
+    }
+  });
+
+  test('elsewhere, as after a global installation', () => {
+    const elsewhere = join(folder, 'another folder');
+    mkdirSync(elsewhere);
+    expect(create(elsewhere)).not.toContain('npx');
+    const app = join(elsewhere, 'shop');
+    npm(app, 'install');
+    expect(realpathSync(join(app, 'node_modules', 'rkv'))).toBe(
+      realpathSync(join(project, 'node_modules', 'rkv')),
+    );
+    expect(npm(app, 'test')).toContain('a write to one node can be read from the others');
+  });
 });
 
 function textOf(file: string): string {

@@ -1,5 +1,4 @@
-// Tests three servers with this folder's storage engine and commands. Run it with: npx rkv test
-// cluster.test.ts
+// Tests three servers with this folder's storage engine and commands. Run it with: npm test
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,4 @@
-// Run it with: npx rkv test vnode.test.ts
+// Run it with: rkv test vnode.test.ts
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import commands from './vnode.js';

@@ -7,7 +7,7 @@
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,6 +29,9 @@ afterAll(async () => {
 });
 
 test('each tutorial command prints the documented output', async () => {
+  // `rkv new` suggests npx only where npx finds this rkv, as it does in the reader's checkout.
+  mkdirSync(join(folder, 'node_modules', '.bin'), { recursive: true });
+  symlinkSync(join(main, '../../../bin/rkv.js'), join(folder, 'node_modules', '.bin', 'rkv'));
   let text = readFileSync(page, 'utf8');
   for (const [whole, commands = '', figures, expected] of [...text.matchAll(block)]) {
     const isFigures = figures !== undefined;

@@ -1,0 +1,48 @@
+// Tells how a user's project can refer to the running rkv. The name alone is not enough, because the package of that
+// name in the npm registry is unrelated.
+import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** The package root. */
+export const root = resolve(fileURLToPath(new URL('../..', import.meta.url)));
+const script = join(root, 'bin', 'rkv.js');
+
+/** Returns the command to suggest in `folder`. It uses npx only if npx would find this rkv there. */
+export function commandIn(folder: string): string {
+  const project = npmProjectOf(folder);
+  if (project === undefined) return 'rkv';
+  const link = join(project, 'node_modules', '.bin', 'rkv');
+  return project === root || (existsSync(link) && realpathSync(link) === script) ? 'npx rkv' : 'rkv';
+}
+
+/**
+ * Returns the dependency that links a project in `folder` to this rkv. The folder's parent must exist. The path is
+ * relative inside the checkout or project that contains rkv, so that they can be moved together.
+ */
+export function dependencyFor(folder: string): string {
+  const project = join(realpathSync(dirname(folder)), basename(folder));
+  const [owner] = root.split(`${sep}node_modules${sep}`);
+  const path = project.startsWith(`${owner}${sep}`) ? relative(project, root) : root;
+  return `file:${path.split(sep).join('/')}`;
+}
+
+/**
+ * npm runs chmod on a command that it links, and `npm install` fails if it may not. That is the case in the container
+ * image, and after a global installation by root.
+ */
+export function canLinkCommand(): boolean {
+  const user = process.getuid?.() ?? 0;
+  try {
+    accessSync(script, constants.W_OK);
+    return user === 0 || user === statSync(script).uid;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the nearest folder that npm treats as a project. */
+function npmProjectOf(folder: string): string | undefined {
+  if (['package.json', 'node_modules'].some((name) => existsSync(join(folder, name)))) return folder;
+  return folder === dirname(folder) ? undefined : npmProjectOf(dirname(folder));
+}
