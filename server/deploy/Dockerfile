@@ -2,22 +2,31 @@
 # Build from the repository root: docker build -f server/deploy/Dockerfile -t rkv .
 
 FROM node:24-bookworm-slim AS build
-WORKDIR /rkv
+WORKDIR /src
 # Dependencies change rarely, so they get their own layer. No install scripts are needed, because every native
 # package has a prebuilt binary for this platform.
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
 RUN npm run build && node server/deploy/keep-clients.js && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
+# The image holds the npm package, so `files` in package.json decides what both contain.
+RUN mkdir /rkv && npm pack --ignore-scripts --silent --pack-destination /rkv \
+  && tar -xzf /rkv/rkv-*.tgz -C /rkv --strip-components=1 --no-same-owner && mv node_modules /rkv/
 
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production
 WORKDIR /rkv
-COPY --from=build /rkv/package.json /rkv/LICENSE ./
 COPY --from=build /rkv/node_modules ./node_modules
-COPY --from=build /rkv/bin/rkv.js ./bin/rkv.js
-COPY --from=build /rkv/platform/user-modules/tsconfig.rkv-paths.json ./platform/user-modules/
+COPY --from=build /rkv/package.json /rkv/LICENSE /rkv/*.md ./
+COPY --from=build /rkv/bench ./bench
+COPY --from=build /rkv/bin ./bin
+COPY --from=build /rkv/charts ./charts
 COPY --from=build /rkv/dist ./dist
+COPY --from=build /rkv/docs ./docs
+COPY --from=build /rkv/drivers ./drivers
+COPY --from=build /rkv/platform ./platform
+COPY --from=build /rkv/results ./results
+COPY --from=build /rkv/server ./server
 # A new volume inherits the owner of /data. `node` is user 1000 in the base image.
 RUN ln -s /rkv/bin/rkv.js /usr/local/bin/rkv && mkdir /data && chown node:node /data
 USER 1000:1000
