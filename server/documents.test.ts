@@ -1,5 +1,5 @@
 // The server's docs and reported version must match the code.
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -39,6 +39,20 @@ describe('the server docs', () => {
       const word = failureText(Object.assign(new RequestOutcome(), { code })).split(' ')[0]!;
       expect(reference).toContain(`\n| \`${word}\` |`);
     }
+  });
+
+  it('quote only existing messages as symptoms', () => {
+    const guide = readFileSync(join(root, '../docs/guides/operate-the-cluster.md'), 'utf8');
+    const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.ts') && !/\.test\.ts$|^testing/.test(file))
+      .map((file) => readFileSync(join(root, file), 'utf8'))
+      .join('\n');
+    // An ellipsis stands for a value, and an error's first word is added separately.
+    const parts = [...guide.slice(guide.indexOf('| symptom |')).matchAll(/^\|([^|]*)\|/gm)]
+      .flatMap(([, symptom]) => [...symptom!.matchAll(/`([^`]+)`/g)])
+      .flatMap(([, message]) => message!.split(/…|(?<=^[A-Z]+) /));
+    expect(parts.length).toBeGreaterThan(20);
+    expect(parts.filter((part) => !sources.includes(part.trim()))).toEqual([]);
   });
 });
 
