@@ -1,5 +1,5 @@
 /**
- * Runs the servers of docker-compose.yml and kubernetes.yaml as local processes with the same flags. Loopback
+ * Runs the servers of the Compose and Kubernetes files as local processes with the same flags. Loopback
  * addresses replace the host names, and folders replace volumes and secrets. Images, DNS, volumes and
  * periodic probes are not tested.
  */
@@ -13,6 +13,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { RkvClient } from '../client/index.js';
 import { hashPassword } from '../security/users.js';
 import {
+  addedComposeFile,
+  addedStatefulSet,
   composeServers,
   type DeployedServer,
   deploymentFile,
@@ -23,6 +25,7 @@ const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const main = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 const deadlineMs = 60_000;
 const login = { user: 'app', password: 'open sesame' };
+const credentials = { RKV_USER: login.user, RKV_PASSWORD: login.password };
 
 const endings: (() => Promise<unknown> | unknown)[] = [];
 afterEach(async () => {
@@ -35,8 +38,8 @@ interface Started {
   exit: Promise<number | null>;
 }
 
-function run(program: string, args: readonly string[]): Started {
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+function run(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Started {
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
   let text = '';
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk) => {
@@ -127,6 +130,77 @@ describe.skipIf(!isLinux)('the servers (skipped where not all of 127.0.0.0/8 is 
     running.push(run(process.execPath, [main, ...commands.at(-1)!]));
     await until(`${last} is ready again`, () => isHealthy(last), written);
     await until(`${last} knows it`, async () => (await get(last, 'k')) === 'value of k', written);
+  });
+
+  it.each([
+    {
+      file: 'docker-compose.add-node.yml',
+      servers: [...composeServers(), ...composeServers(addedComposeFile().services)],
+    },
+    {
+      file: 'kubernetes-add-node.yaml',
+      servers: [...kubernetesServers(), ...kubernetesServers(addedStatefulSet())],
+    },
+  ])('of $file serve only after their join, and restart without credentials', async ({ servers }) => {
+    const hosts = loopbackHosts(servers.length);
+    const [first = '', , , added = ''] = hosts;
+    const commands = hereInstead(servers, hosts, await secretsFolder());
+    const running: Started[] = [];
+    const written = () => running.map((server) => server.written()).join('\n');
+    const start = (index: number, env?: NodeJS.ProcessEnv) => {
+      running[index] = run(process.execPath, [main, ...commands[index]!], env);
+    };
+    const restart = async (index: number, env?: NodeJS.ProcessEnv) => {
+      running[index]!.child.kill('SIGTERM');
+      await running[index]!.exit;
+      start(index, env);
+    };
+    const send = (host: string, ...words: [string, ...string[]]) =>
+      once(host, async (client) => String(await client.send(...words)));
+    const readiness = async (host: string) => (await fetch(`http://${host}:9101/health/ready`)).status;
+    const untilReady = (host: string) =>
+      until(`${host} is ready`, async () => (await readiness(host)) === 200, written);
+    const keys = Array.from({ length: 50 }, (_, index) => `key${index}`);
+    const expectData = async (host: string) =>
+      expect(await send(host, 'MGET', ...keys), written()).toBe(String(keys));
+
+    for (const index of [0, 1, 2]) start(index);
+    for (const host of hosts.slice(0, 3)) await untilReady(host);
+    await send(first, 'MSET', ...keys.flatMap((key) => [key, key]));
+
+    start(3);
+    await until('it asks for credentials', async () => written().includes('set RKV_USER'), written);
+    expect(await readiness(added)).toBe(503);
+    await expect(send(added, 'PING')).rejects.toThrow();
+
+    // The second round restarts the node while its join is staged.
+    for (const env of [credentials, {}]) {
+      await restart(3, env);
+      await until('it answers', async () => (await send(added, 'PING')) === 'PONG', written);
+      expect(await readiness(added)).toBe(503);
+      await expect(send(added, 'INCR', 'key0')).rejects.toThrow(/^UNAVAILABLE .*joining/);
+    }
+
+    const commits = async () =>
+      /^join /m.test(await send(first, 'RKV.PLAN')) && /committed/.test(await send(first, 'RKV.COMMIT'));
+    await until('the join is committed', commits, written);
+    await untilReady(added);
+    await expectData(added);
+
+    // The first node's flags still list only three members.
+    for (const index of [3, 0]) {
+      await until('it may restart', async () => /^Yes/.test(await send(first, 'RKV.MAY-RESTART')), written);
+      await restart(index);
+      await untilReady(hosts[index]!);
+      await expectData(hosts[index]!);
+      expect(await send(hosts[index]!, 'RKV.MEMBER-STATUS')).toContain('Valid:4 ');
+    }
+
+    // The added node loses its volume.
+    commands[3] = commands[3]!.map((arg) => arg.replace(/data3$/, 'empty'));
+    await restart(3, credentials);
+    await untilReady(added);
+    await expectData(added);
   });
 });
 

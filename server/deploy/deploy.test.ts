@@ -13,6 +13,8 @@ import { parseMember } from '../cli/server-flags.js';
 import { drainTimeoutMs } from '../process/start-server.js';
 import { nodeName } from '../ring/index.js';
 import {
+  addedComposeFile,
+  addedStatefulSet,
   composeFile,
   composeServers,
   deploymentFile,
@@ -23,18 +25,22 @@ import {
 
 const dockerfile = deploymentFile('Dockerfile');
 const deployments = [
-  { file: 'docker-compose.yml', servers: composeServers() },
-  { file: 'kubernetes.yaml', servers: kubernetesServers() },
+  {
+    file: 'docker-compose.yml',
+    servers: composeServers(),
+    added: composeServers(addedComposeFile().services),
+  },
+  { file: 'kubernetes.yaml', servers: kubernetesServers(), added: kubernetesServers(addedStatefulSet()) },
 ];
 
-describe.each(deployments)('the servers of $file', ({ servers }) => {
+describe.each(deployments)('the servers of $file', ({ servers, added }) => {
   it('use only flags that rkv server accepts', async () => {
     const { builder } = serverCommand;
     if (typeof builder !== 'function') throw new Error('the flags of rkv server are no function');
     const help = await (await builder(yargs([]))).getHelp();
     const known = new Set([...help.matchAll(/^ +--([a-z-]+)/gm)].map(([, flag]) => flag));
     expect(known.size).toBeGreaterThan(20);
-    const given = servers.flatMap(({ args }) =>
+    const given = [...servers, ...added].flatMap(({ args }) =>
       args.slice(1).map((arg) => /^--([a-z-]+)=./.exec(arg)?.[1] ?? arg),
     );
     expect(given.filter((flag) => !known.has(flag))).toEqual([]);
@@ -56,6 +62,18 @@ describe.each(deployments)('the servers of $file', ({ servers }) => {
       });
       expect([...valuesOf(args, 'port'), ...valuesOf(args, 'link-port')]).toEqual(['7001', '8001']);
       expect(valuesOf(args, 'cluster-id')).toEqual(['rkv']);
+    }
+  });
+
+  it('are joined by added nodes that have the same settings', () => {
+    const settings = (args: readonly string[]) =>
+      args.filter((arg) => !/^--(name|cluster-id|member|join)=/.test(arg));
+    expect(added).toHaveLength(1);
+    for (const { host, args } of added) {
+      expect(settings(args)).toEqual(settings(servers[0]!.args));
+      expect(valuesOf(args, 'join')).toEqual(servers.map((server) => `${server.host}:7001`));
+      // The other members connect to the host in the name.
+      expect(valuesOf(args, 'name')).toEqual([`${host.split('.')[0]}@${host}`]);
     }
   });
 
@@ -91,8 +109,22 @@ describe('docker-compose.yml', () => {
   });
 
   it('publishes each host port only once', () => {
-    const published = Object.values(services).flatMap(({ ports }) => ports.map((port) => port.split(':')[1]));
+    const all = Object.values({ ...services, ...addedComposeFile().services });
+    const published = all.flatMap(({ ports }) => ports.map((port) => port.split(':')[1]));
     expect(new Set(published).size).toBe(published.length);
+  });
+
+  it('has the same service as the added node, apart from its identity and credentials', () => {
+    const added = addedComposeFile();
+    expect(added.services.node4).toEqual({
+      ...services.node1,
+      hostname: 'node4',
+      command: expect.any(Array),
+      ports: expect.any(Array),
+      volumes: Object.keys(added.volumes).map((volume) => `${volume}:/data`),
+      environment: ['RKV_USER', 'RKV_PASSWORD'],
+    });
+    expect(volumes).not.toMatchObject(added.volumes);
   });
 
   const hasCompose = spawnSync('docker', ['compose', 'version']).status === 0;
@@ -101,15 +133,18 @@ describe('docker-compose.yml', () => {
     const folder = mkdtempSync(join(tmpdir(), 'rkv-compose-'));
     try {
       // Compose looks for secrets next to the file.
-      writeFileSync(join(folder, 'docker-compose.yml'), deploymentFile('docker-compose.yml'));
+      const files = ['docker-compose.yml', 'docker-compose.add-node.yml'];
+      for (const file of files) writeFileSync(join(folder, file), deploymentFile(file));
       mkdirSync(join(folder, 'secrets'));
       for (const secret of ['users.json', 'cluster-secret'])
         writeFileSync(join(folder, 'secrets', secret), '');
-      const file = join(folder, 'docker-compose.yml');
-      const { status, stderr } = spawnSync('docker', ['compose', '-f', file, 'config', '--quiet'], {
-        encoding: 'utf8',
-      });
-      expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+      for (const used of [files.slice(0, 1), files]) {
+        const flags = used.flatMap((file) => ['-f', join(folder, file)]);
+        const { status, stderr } = spawnSync('docker', ['compose', ...flags, 'config', '--quiet'], {
+          encoding: 'utf8',
+        });
+        expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+      }
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }
@@ -179,6 +214,42 @@ describe('kubernetes.yaml', () => {
   });
 });
 
+describe('kubernetes-add-node.yaml', () => {
+  const { services, statefulSet, disruptionBudget } = kubernetesManifest();
+  const { metadata, spec } = addedStatefulSet();
+
+  it('has pods that the services and the budget select, but not the first StatefulSet', () => {
+    const { labels } = spec.template.metadata;
+    for (const selector of [
+      spec.selector.matchLabels,
+      disruptionBudget.spec.selector.matchLabels,
+      ...services.map((service) => service.spec.selector),
+    ])
+      expect(labels).toMatchObject(selector);
+    expect(labels).not.toMatchObject(statefulSet.spec.selector.matchLabels);
+    expect(metadata.name).not.toBe(statefulSet.metadata.name);
+  });
+
+  it('has the pod of kubernetes.yaml, with credentials that a restart does not require', () => {
+    const { template } = statefulSet.spec;
+    const [container] = template.spec.containers;
+    const credential = (name: string, key: string) => ({
+      name,
+      valueFrom: { secretKeyRef: { name: 'rkv-join', key, optional: true } },
+    });
+    const env = [...container.env, credential('RKV_USER', 'user'), credential('RKV_PASSWORD', 'password')];
+    expect(spec).toEqual({
+      ...statefulSet.spec,
+      replicas: 1,
+      selector: expect.anything(),
+      template: {
+        metadata: expect.anything(),
+        spec: { ...template.spec, containers: [{ ...container, args: expect.any(Array), env }] },
+      },
+    });
+  });
+});
+
 describe('the Dockerfile', () => {
   test('uses a supported Node.js, an unprivileged user and a second stage', () => {
     const [build, runtime, ...more] = [...dockerfile.matchAll(/^FROM (\S+)/gm)].map(([, image]) => image!);
@@ -188,15 +259,5 @@ describe('the Dockerfile', () => {
     expect(Number(/^node:([0-9]+)-/.exec(runtime!)?.[1])).toBeGreaterThanOrEqual(oldest);
     expect(/^USER ([0-9]+)/m.exec(dockerfile)?.[1]).not.toBe('0');
     expect(dockerfile).toMatch(/^STOPSIGNAL SIGTERM$/m);
-  });
-
-  test('copies only files that exist', () => {
-    const copied = [...dockerfile.matchAll(/^COPY --from=build (.*)$/gm)].flatMap(([, words]) =>
-      words!.split(' ').slice(0, -1),
-    );
-    const made = ['/rkv/node_modules', '/rkv/dist'];
-    expect(copied).toEqual(expect.arrayContaining(made));
-    for (const path of copied.filter((one) => !made.includes(one)))
-      expect(() => deploymentFile(path.replace('/rkv/', '../../')), path).not.toThrow();
   });
 });

@@ -46,7 +46,7 @@ metadata:
   labels: { app.kubernetes.io/name: rkv }
 spec:
   serviceName: rkv
-  # This must match the number of --member flags below. README.md explains how to add nodes.
+  # This must match the number of --member flags below. To add nodes, use kubernetes-add-node.yaml.
   replicas: 3
   # Starts all nodes at once, since each waits for the others. Updates still go one by one.
   podManagementPolicy: Parallel

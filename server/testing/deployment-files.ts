@@ -22,8 +22,13 @@ export function composeFile(): z.infer<typeof composeSchema> {
   return composeSchema.parse(parse(deploymentFile('docker-compose.yml'), { merge: true }));
 }
 
-export function composeServers(): DeployedServer[] {
-  return Object.values(composeFile().services).map(({ hostname, command }) => ({
+/** Throws a ZodError if the file that adds a node is invalid. */
+export function addedComposeFile(): z.infer<typeof addedComposeSchema> {
+  return addedComposeSchema.parse(parse(deploymentFile('docker-compose.add-node.yml')));
+}
+
+export function composeServers(services = composeFile().services): DeployedServer[] {
+  return Object.values(services).map(({ hostname, command }) => ({
     host: hostname,
     args: command,
   }));
@@ -50,9 +55,13 @@ export function kubernetesManifest(): Manifest {
   };
 }
 
+/** Throws a ZodError if the manifest that adds nodes is invalid. */
+export function addedStatefulSet(): Manifest['statefulSet'] {
+  return statefulSetSchema.parse(parse(deploymentFile('kubernetes-add-node.yaml')));
+}
+
 /** Substitutes each pod's name for $(POD_NAME), as Kubernetes does. */
-export function kubernetesServers(): DeployedServer[] {
-  const { metadata, spec } = kubernetesManifest().statefulSet;
+export function kubernetesServers({ metadata, spec } = kubernetesManifest().statefulSet): DeployedServer[] {
   const [container] = spec.template.spec.containers;
   return Array.from({ length: spec.replicas }, (_, ordinal) => {
     const pod = `${metadata.name}-${ordinal}`;
@@ -95,6 +104,10 @@ const composeSchema = z.strictObject({
   volumes: z.record(z.string(), z.null()),
 });
 
+const addedComposeSchema = composeSchema.pick({ volumes: true }).extend({
+  services: z.record(z.string(), service.extend({ environment: z.array(z.string()) })),
+});
+
 const labels = z.record(z.string(), z.string());
 const metadata = z.strictObject({ name: z.string().regex(/^[a-z0-9-]+$/), labels: labels.optional() });
 const selector = z.strictObject({ matchLabels: labels });
@@ -118,7 +131,12 @@ const container = z.strictObject({
   env: z.array(
     z.strictObject({
       name: z.string(),
-      valueFrom: z.strictObject({ fieldRef: z.strictObject({ fieldPath: z.literal('metadata.name') }) }),
+      valueFrom: z.union([
+        z.strictObject({ fieldRef: z.strictObject({ fieldPath: z.literal('metadata.name') }) }),
+        z.strictObject({
+          secretKeyRef: z.strictObject({ name: z.string(), key: z.string(), optional: z.boolean() }),
+        }),
+      ]),
     }),
   ),
   ports: z.array(z.strictObject({ name: z.string().max(15), containerPort: port })),
