@@ -9,7 +9,7 @@ x-node: &node
   # Forwards signals, also while the server is starting.
   init: true
   restart: unless-stopped
-  # Allows for the 6 s drain of in-flight requests and the final flush.
+  # Allows for the drain of in-flight requests and the handover, up to 6 s each, and the final flush.
   stop_grace_period: 20s
   secrets: [users, cluster-secret]
 

@@ -57,7 +57,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: rkv, app.kubernetes.io/instance: rkv }
     spec:
-      # Allows for the 6 s drain of in-flight requests and the final flush.
+      # Allows for the drain of in-flight requests and the handover, up to 6 s each, and the final flush.
       terminationGracePeriodSeconds: 30
       # The server does not use the Kubernetes API.
       automountServiceAccountToken: false

@@ -87,7 +87,7 @@ export const seedAtomicMutations: readonly SeedMutation[] = [
     name: 'new-version-on-retry',
     bug: 'An atomic put gets a new version when it is sent again.',
     breaks: ['R20'],
-    seeds: 10,
+    seeds: 40,
     settings: contended,
     apply: () =>
       replaceExport(
