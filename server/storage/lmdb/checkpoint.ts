@@ -4,17 +4,12 @@
  */
 import type { LmdbStorage } from './lmdb-storage.js';
 import { diskFull } from './log-disk.js';
-import {
-  addStatistics,
-  type PartitionStatistics,
-  statisticsOf,
-  subtractStatistics,
-} from './record-format.js';
-import { bytesOf, type RecordTable, type TableWrite } from './record-table.js';
+import type { LayerWrite } from './memory-layer.js';
+import { bytesOf, footprintAfter, type RecordTable, type TableWrite } from './record-table.js';
 import { placeWrite, statisticsWrite } from './store-metadata.js';
 import type { LogPlace } from './write-ahead-log.js';
 
-/** Maximum number of records per transaction. Passing this many to LMDB blocks the event loop for about 5 ms. */
+/** Maximum number of records per transaction. Passing this many to LMDB blocks the event loop for about 2 ms. */
 const transactionRecordsMax = 1000;
 /**
  * The fraction of the available space that one transaction may use. It is well below 1, because LMDB can only
@@ -28,9 +23,9 @@ const spaceShare = 1 / 4;
  */
 const keptForDeletesBytes = 256 * 1024;
 
-interface Slice {
+interface Slice<Writes = readonly LayerWrite[]> {
   readonly storage: LmdbStorage;
-  readonly writes: readonly TableWrite[];
+  readonly writes: Writes;
   /** Whether this slice holds the last writes for its partition. */
   readonly isLast: boolean;
 }
@@ -56,11 +51,10 @@ export async function checkpoint(
   for (const { slices, isLast } of transactionsOf(table, partitionsOf(storages, deletesFirst))) {
     const hasValues = deletesFirst && slices.some(({ writes }) => writes.some(isValue));
     if (hasValues && table.space().availableBytes < keptForDeletesBytes) throw diskFull();
-    const moved = slices.map((slice) => ({ ...slice, inTable: statisticsAfter(table, slice) }));
-    const writes = moved.flatMap(({ storage, writes, inTable }) => [
-      ...writes,
-      statisticsWrite(storage.position, inTable),
-    ]);
+    const moved = slices.map((slice) => ({ ...slice, inTable: slice.storage.inTableAfter(slice.writes) }));
+    const writes: TableWrite[] = [];
+    for (const slice of moved)
+      writes.push(...slice.writes, statisticsWrite(slice.storage.position, slice.inTable));
     if (isLast) writes.push(placeWrite(place));
     await table.commit(writes);
     for (const { storage, inTable, isLast } of moved) storage.moved(inTable, isLast);
@@ -71,21 +65,24 @@ export async function checkpoint(
 function* partitionsOf(
   storages: readonly LmdbStorage[],
   deletesFirst: boolean,
-): Generator<Slice | undefined> {
+): Generator<Slice<Iterable<LayerWrite>> | undefined> {
   const values: Slice[] = [];
   for (const storage of storages) {
     if (!storage.hasMoving) continue;
-    const writes = storage.moving();
-    const kept = deletesFirst ? writes.filter(isValue) : [];
+    if (!deletesFirst) {
+      yield { storage, writes: storage.moving(), isLast: true };
+      continue;
+    }
+    const writes = [...storage.moving()];
+    const kept = writes.filter(isValue);
     if (kept.length > 0) values.push({ storage, writes: kept, isLast: true });
-    const first = kept.length === 0 ? writes : writes.filter((write) => !isValue(write));
-    yield { storage, writes: first, isLast: kept.length === 0 };
+    yield { storage, writes: writes.filter((write) => !isValue(write)), isLast: kept.length === 0 };
   }
   if (values.length > 0) yield* [undefined, ...values];
 }
 
-function isValue({ key, record }: TableWrite): boolean {
-  return statisticsOf(key.length, record, 0, record?.length ?? 0).liveCount > 0;
+function isValue(write: TableWrite): boolean {
+  return footprintAfter(write) > 0;
 }
 
 /**
@@ -94,7 +91,7 @@ function isValue({ key, record }: TableWrite): boolean {
  */
 function* transactionsOf(
   table: RecordTable,
-  partitions: Iterable<Slice | undefined>,
+  partitions: Iterable<Slice<Iterable<LayerWrite>> | undefined>,
 ): Generator<{ slices: Slice[]; isLast: boolean }> {
   let slices: Slice[] = [];
   let take = transactionLimit(table);
@@ -108,13 +105,17 @@ function* transactionsOf(
       yield* endTransaction();
       continue;
     }
-    const { storage, writes, isLast } = partition;
-    for (let start = 0, end = 0; start < writes.length; start = end) {
-      while (end < writes.length && take(writes[end]!)) end++;
-      if (end > start)
-        slices.push({ storage, writes: writes.slice(start, end), isLast: isLast && end === writes.length });
-      if (end < writes.length) yield* endTransaction();
+    const { storage, isLast } = partition;
+    let writes: LayerWrite[] = [];
+    for (const write of partition.writes) {
+      while (!take(write)) {
+        if (writes.length > 0) slices.push({ storage, writes, isLast: false });
+        writes = [];
+        yield* endTransaction();
+      }
+      writes.push(write);
     }
+    if (writes.length > 0) slices.push({ storage, writes, isLast });
   }
   yield { slices, isLast: true };
 }
@@ -135,15 +136,4 @@ function transactionLimit(table: RecordTable): (write: TableWrite) => boolean {
       (count <= transactionRecordsMax && neededBytes(count, bytes) <= availableBytes * spaceShare)
     );
   };
-}
-
-/** Computes a partition's statistics after these writes, which must all be for different keys. */
-function statisticsAfter(table: RecordTable, { storage, writes }: Slice): PartitionStatistics {
-  const sum = { ...storage.inTable };
-  for (const { key, record } of writes) {
-    const before = table.get(key);
-    subtractStatistics(sum, statisticsOf(key.length, before, 0, table.lastBytes));
-    addStatistics(sum, statisticsOf(key.length, record, 0, record?.length ?? 0));
-  }
-  return sum;
 }

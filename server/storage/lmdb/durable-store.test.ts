@@ -108,6 +108,25 @@ describe('a checkpoint', () => {
     expect(contents(await open({ directory }))).toEqual(seen);
   });
 
+  it('that ran out of space halfway still stores exact statistics', async () => {
+    const directory = folder();
+    const store = await open({ directory });
+    const storage = store.storageOf(0);
+    for (let i = 0; i < 1500; i++) put(storage, `key${i}`, 'value');
+    const { commit } = RecordTable.prototype;
+    endings.push(() => Object.assign(RecordTable.prototype, { commit }));
+    let commits = 0;
+    RecordTable.prototype.commit = async function (writes) {
+      if (++commits === 2) throw new StorageError('storage-full', 'no room', { definite: true });
+      await commit.call(this, writes);
+    };
+    await expect(store.checkpoint()).rejects.toThrow('no room');
+    await store.close();
+    const after = await open({ directory });
+    expect(after.recovery.operationsReplayed).toBe(0);
+    expect(after.storageOf(0)).toMatchObject({ count: 1500, liveCount: 1500, bytesUsed: storage.bytesUsed });
+  });
+
   it('that was interrupted by a full disk resumes when there is space', { tags: 'slow' }, async () => {
     const directory = folder();
     const store = await open({ directory });

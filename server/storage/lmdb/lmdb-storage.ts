@@ -6,36 +6,35 @@
  *   moving  operations that the checkpoint is writing to the table; afterwards this layer is a cache
  *   table   all other records
  *
- * The first two layers are `MemoryStorage` instances. They are keyed by *name*, which is the key itself or,
- * for a long key, a prefix plus a hash (see record-format.ts). Their values are records in the on-disk
- * format, or empty for a removed key. When a checkpoint starts, the recent layer becomes the moving layer.
+ * The first two layers are `MemoryLayer` instances. They are keyed by *name*, which is the key itself or, for
+ * a long key, a prefix plus a hash (see record-format.ts). When a checkpoint starts, the recent layer becomes
+ * the moving layer.
  *
  * Every record read from the table is verified. A corrupt record is never served: a get throws, and a scan
  * skips and reports it.
  */
 import assert from 'node:assert/strict';
-import type { HashSeed } from '../key-table.js';
-import { MemoryStorage } from '../memory-storage.js';
+import { type HashSeed, hashKey } from '../key-table.js';
 import { emptyRecordView, type RecordView, type Storage, StorageError } from '../storage.js';
 import type { Growth } from './disk-budget.js';
 import { deleteKind, operationHeaderBytes, putKind, writeOperationHeader } from './log-format.js';
+import { type LayerWrite, MemoryLayer } from './memory-layer.js';
 import {
-  addStatistics,
+  countChange,
+  type Footprint,
+  footprintOf,
   isIntact,
   keyBytesMax,
   keyOf,
-  noStatistics,
   type PartitionStatistics,
   positionBytes,
   recordBytes,
-  statisticsOf,
-  subtractStatistics,
   tableKeyBytes,
   viewRecord,
   writeRecord,
   writeTableKey,
 } from './record-format.js';
-import type { RecordTable, TableEntry, TableWrite } from './record-table.js';
+import { footprintAfter, type RecordTable, type TableEntry } from './record-table.js';
 import type { WriteAheadLog } from './write-ahead-log.js';
 
 /** The parts of the store that its partitions share. */
@@ -62,41 +61,30 @@ export interface StoreParts {
   onCorrupt(position: number, key: Buffer): void;
 }
 
-/** Results of an in-memory lookup: the key is unknown, was removed, or has a record. */
-const unknown = 0;
-const removed = 1;
-const found = 2;
-
 export class LmdbStorage implements Storage {
   readonly position: number;
   readonly #store: StoreParts;
-  #recent: MemoryStorage;
-  #moving: MemoryStorage;
+  #recent = new MemoryLayer();
+  #moving = new MemoryLayer();
   #isMoved = true;
+  /** True if a failed checkpoint may have written a part of the moving layer to the table. */
+  #isRetry = false;
   readonly #now: PartitionStatistics;
   #inTable: PartitionStatistics;
   #isVisiting = false;
   /** The sorted names of in-memory keys, kept while a scan is in progress. */
   #names: NamesInMemory | undefined;
-  /** The record that was found in memory is `#bytes[#recordAt..#end)`. */
-  #bytes: Buffer = nothing;
-  #recordAt = 0;
-  #end = 0;
-  readonly #view = emptyRecordView();
-  #tableKey = Buffer.alloc(tableKeyBytes(keyBytesMax + 1));
   /**
-   * Caches the last table key read and its record's statistics, because a put usually follows a get of the
+   * Caches the last table key read and its record's footprint, because a put usually follows a get of the
    * same key.
    */
-  #lastKey = Buffer.alloc(tableKeyBytes(keyBytesMax + 1));
+  readonly #lastKey = Buffer.alloc(tableKeyBytes(keyBytesMax + 1));
   #lastKeyBytes = 0;
-  #last = noStatistics();
+  #last: Footprint = 0;
 
   constructor(position: number, store: StoreParts, statistics: PartitionStatistics) {
     this.position = position;
     this.#store = store;
-    this.#recent = new MemoryStorage({ hashSeed: store.hashSeed });
-    this.#moving = new MemoryStorage({ hashSeed: store.hashSeed });
     this.#now = { ...statistics };
     this.#inTable = { ...statistics };
   }
@@ -118,10 +106,11 @@ export class LmdbStorage implements Storage {
   }
 
   get(key: Buffer, keyStart: number, keyEnd: number, out: RecordView): boolean {
-    const known = this.#findKey(key, keyStart, keyEnd);
-    if (known === unknown) return this.#getFromTable(this.#writeKey(key, keyStart, keyEnd), out);
-    if (known === found) viewRecord(this.#bytes, this.#recordAt, this.#end, out);
-    return known === found;
+    const layer = this.#findKey(key, keyStart, keyEnd);
+    if (layer === undefined) return this.#inTable.count > 0 && this.#getFromTable(key, keyStart, keyEnd, out);
+    if (layer.recordAt === layer.end) return false;
+    viewRecord(layer.bytes, layer.recordAt, layer.end, out);
+    return true;
   }
 
   put(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): void {
@@ -144,7 +133,7 @@ export class LmdbStorage implements Storage {
   /** How a tombstone for this key would change the table. */
   #growthOf(key: Buffer, keyStart: number, keyEnd: number): Growth {
     const tableKey = this.#writeKey(key, keyStart, keyEnd);
-    return this.#statisticsOf(tableKey, 0, tableKey.length).count === 0 ? 'tombstone' : 'shrinks';
+    return this.#footprintOf(tableKey, 0, tableKey.length) === 0 ? 'tombstone' : 'shrinks';
   }
 
   delete(key: Buffer, keyStart: number, keyEnd: number): boolean {
@@ -182,10 +171,11 @@ export class LmdbStorage implements Storage {
     /** Visits the next in-memory name unless it was removed. Returns false if the limit is reached. */
     const visitNext = (): boolean => {
       const name = Buffer.from(names.next!, 'latin1');
-      if (this.#find(name, 0, name.length) === found) {
+      const layer = this.#find(name, 0, name.length);
+      if (layer !== undefined && layer.recordAt < layer.end) {
         if (visited === limit) return false;
-        viewRecord(this.#bytes, this.#recordAt, this.#end, view);
-        visit(keyOf(name, this.#bytes, this.#recordAt), view);
+        viewRecord(layer.bytes, layer.recordAt, layer.end, view);
+        visit(keyOf(name, layer.bytes, layer.recordAt), view);
         visited++;
       }
       names.advance();
@@ -237,7 +227,7 @@ export class LmdbStorage implements Storage {
    */
   dispose(): void {
     this.#names = undefined;
-    if (this.#isMoved) this.#moving = new MemoryStorage({ hashSeed: this.#store.hashSeed });
+    if (this.#isMoved) this.#moving = new MemoryLayer();
   }
 
   /**
@@ -259,26 +249,28 @@ export class LmdbStorage implements Storage {
    */
   beginMove(): void {
     this.#names = undefined;
-    if (this.#isMoved) this.#moving = this.#recent;
-    else
-      this.#recent.reduce(
-        (_, name, record) => this.#moving.put(name, 0, name.length, record),
-        undefined as unknown,
-      );
-    this.#recent = new MemoryStorage({ hashSeed: this.#store.hashSeed });
-    this.#isMoved = this.#moving.isEmpty();
+    this.#isRetry = !this.#isMoved;
+    if (this.#isRetry) this.#moving.absorb(this.#recent, this.#store.hashSeed);
+    else this.#moving = this.#recent;
+    this.#recent = new MemoryLayer();
+    this.#isMoved = this.#moving.isEmpty;
     // Invalidate the cached lookup, because the table is about to change.
     this.#lastKeyBytes = 0;
   }
 
   /** Returns the moving layer's writes in table order. */
-  moving(): TableWrite[] {
-    return tableWritesOf(this.#moving, this.position);
+  moving(): Iterable<LayerWrite> {
+    return this.#moving.writes();
   }
 
-  /** The partition's statistics, counting only what is in the table. */
-  get inTable(): Readonly<PartitionStatistics> {
-    return this.#inTable;
+  /** Returns the statistics that the table will have for this partition after the next of those writes. */
+  inTableAfter(writes: readonly LayerWrite[]): PartitionStatistics {
+    const statistics = { ...this.#inTable };
+    for (const write of writes) {
+      const before = this.#isRetry ? this.#store.table.footprint(write.key) : write.replaced;
+      countChange(statistics, before, footprintAfter(write));
+    }
+    return statistics;
   }
 
   /** Records a checkpoint's progress. `isDone` means that the whole moving layer is now in the table. */
@@ -302,36 +294,40 @@ export class LmdbStorage implements Storage {
    * throws a StorageError and changes nothing.
    */
   #accept(bytes: Buffer, keyAt: number, recordAt: number, end: number): void {
-    const change = statisticsOf(recordAt - keyAt, bytes, recordAt, end);
-    subtractStatistics(change, this.#statisticsOf(bytes, keyAt, recordAt));
-    const nameAt = keyAt + positionBytes;
-    const view = this.#view;
-    view.value = bytes;
-    view.valueStart = recordAt;
-    view.valueEnd = end;
-    this.#recent.put(bytes, nameAt, recordAt, view);
-    addStatistics(this.#now, change);
-    if (this.#names?.add(bytes.toString('latin1', nameAt, recordAt)) === false) this.#names = undefined;
+    const before = this.#footprintOf(bytes, keyAt, recordAt);
+    // The lookup has left the recent layer's cursor at this key.
+    this.#recent.put(bytes, keyAt, recordAt, end, before);
+    countChange(this.#now, before, footprintOf(recordAt - keyAt, bytes, recordAt, end));
+    if (this.#names?.add(bytes.toString('latin1', keyAt + positionBytes, recordAt)) === false)
+      this.#names = undefined;
   }
 
-  /** Returns the statistics of the record that a write replaces, even if that record is corrupt. */
-  #statisticsOf(bytes: Buffer, keyAt: number, keyEnd: number): PartitionStatistics {
-    const known = this.#find(bytes, keyAt + positionBytes, keyEnd);
-    if (known !== unknown) return statisticsOf(keyEnd - keyAt, this.#bytes, this.#recordAt, this.#end);
-    if (this.#inTable.count === 0) return noStatistics();
-    const isLast =
-      this.#lastKeyBytes === keyEnd - keyAt &&
-      this.#lastKey.compare(bytes, keyAt, keyEnd, 0, this.#lastKeyBytes) === 0;
-    if (!isLast) this.#readTable(bytes.subarray(keyAt, keyEnd));
-    return this.#last;
+  /** Returns the footprint of the record that a write replaces, even if that record is corrupt. */
+  #footprintOf(bytes: Buffer, keyAt: number, keyEnd: number): Footprint {
+    const layer = this.#find(bytes, keyAt + positionBytes, keyEnd);
+    if (layer !== undefined) return footprintOf(keyEnd - keyAt, layer.bytes, layer.recordAt, layer.end);
+    if (this.#inTable.count === 0) return 0;
+    if (this.#isLastKey(bytes, keyAt, keyEnd)) return this.#last;
+    return this.#store.table.footprint(bytes.subarray(keyAt, keyEnd));
   }
 
-  #getFromTable(tableKey: Buffer, out: RecordView): boolean {
-    const record = this.#inTable.count === 0 ? undefined : this.#readTable(tableKey);
+  #isLastKey(bytes: Buffer, keyAt: number, keyEnd: number): boolean {
+    if (this.#lastKeyBytes !== keyEnd - keyAt) return false;
+    for (let i = 0; i < keyEnd - keyAt; i++) if (this.#lastKey[i] !== bytes[keyAt + i]) return false;
+    return true;
+  }
+
+  #getFromTable(key: Buffer, keyStart: number, keyEnd: number, out: RecordView): boolean {
+    const { table } = this.#store;
+    const tableKey = this.#writeKey(key, keyStart, keyEnd);
+    const record = table.get(tableKey);
+    this.#last = footprintOf(tableKey.length, record, 0, table.lastBytes);
+    this.#lastKey.set(tableKey);
+    this.#lastKeyBytes = tableKey.length;
     if (record === undefined) return false;
     // Copy the record, because the table's next `get` overwrites the buffer while `out` must stay valid.
     const recordAt = tableKey.length;
-    const end = recordAt + this.#store.table.lastBytes;
+    const end = recordAt + table.lastBytes;
     const copy = Buffer.allocUnsafe(end);
     tableKey.copy(copy);
     copy.set(record.subarray(0, end - recordAt), recordAt);
@@ -344,36 +340,24 @@ export class LmdbStorage implements Storage {
     return true;
   }
 
-  /** Reads a record into the start of a larger, reused buffer. Also updates `#last`. */
-  #readTable(tableKey: Buffer): Buffer | undefined {
-    const { table } = this.#store;
-    const record = table.get(tableKey);
-    this.#last = statisticsOf(tableKey.length, record, 0, table.lastBytes);
-    this.#lastKeyBytes = tableKey.copy(this.#lastKey);
-    return record;
-  }
-
-  #findKey(key: Buffer, start: number, end: number): number {
+  #findKey(key: Buffer, start: number, end: number): MemoryLayer | undefined {
     if (end - start <= keyBytesMax) return this.#find(key, start, end);
     const tableKey = this.#writeKey(key, start, end);
     return this.#find(tableKey, positionBytes, tableKey.length);
   }
 
-  /** Looks up a name in the in-memory layers. */
-  #find(name: Buffer, start: number, end: number): number {
-    const view = this.#view;
-    if (!this.#recent.get(name, start, end, view) && !this.#moving.get(name, start, end, view))
-      return unknown;
-    this.#bytes = view.value;
-    this.#recordAt = view.valueStart;
-    this.#end = view.valueEnd;
-    return this.#recordAt === this.#end ? removed : found;
+  /** Returns the first in-memory layer that has an entry for a name; see `MemoryLayer.find`. */
+  #find(name: Buffer, start: number, end: number): MemoryLayer | undefined {
+    const { low, high } = this.#store.hashSeed;
+    const hash = hashKey(name, start, end, low, high);
+    if (this.#recent.find(hash, name, start, end)) return this.#recent;
+    return this.#moving.find(hash, name, start, end) ? this.#moving : undefined;
   }
 
   /** Returns the names of all operations that may not be in the table yet, possibly with duplicates. */
   #namesInMemory(): string[] {
     const layers = this.#isMoved ? [this.#recent] : [this.#recent, this.#moving];
-    return layers.flatMap(namesIn);
+    return layers.flatMap((layer) => layer.names());
   }
 
   /**
@@ -385,8 +369,9 @@ export class LmdbStorage implements Storage {
 
   /** Returns the table key in a buffer that the next call reuses. */
   #writeKey(key: Buffer, start: number, end: number): Buffer {
-    const keyEnd = writeTableKey(this.#tableKey, 0, this.position, key, start, end);
-    return this.#tableKey.subarray(0, keyEnd);
+    const keyEnd = writeTableKey(tableKeyBuffer, 0, this.position, key, start, end);
+    tableKeyViews[keyEnd] ??= tableKeyBuffer.subarray(0, keyEnd);
+    return tableKeyViews[keyEnd];
   }
 
   /**
@@ -414,26 +399,9 @@ export class LmdbStorage implements Storage {
   }
 }
 
-const nothing = Buffer.alloc(0);
-
-function namesIn(layer: MemoryStorage): string[] {
-  return layer.reduce<string[]>((names, name) => {
-    names.push(name.toString('latin1'));
-    return names;
-  }, []);
-}
-
-/** Converts a layer to table writes, in table order. */
-function tableWritesOf(layer: MemoryStorage, position: number): TableWrite[] {
-  const writes = layer.reduce<TableWrite[]>((list, name, { value, valueStart, valueEnd }) => {
-    const key = Buffer.allocUnsafe(positionBytes + name.length);
-    key.writeUInt16BE(position);
-    name.copy(key, positionBytes);
-    list.push({ key, record: valueStart === valueEnd ? undefined : value.subarray(valueStart, valueEnd) });
-    return list;
-  }, []);
-  return writes.sort((a, b) => Buffer.compare(a.key, b.key));
-}
+const tableKeyBuffer = Buffer.alloc(tableKeyBytes(keyBytesMax + 1));
+/** Views of the start of `tableKeyBuffer` by length, because LMDB takes a key as a whole buffer. */
+const tableKeyViews = new Array<Buffer | undefined>(tableKeyBuffer.length + 1).fill(undefined);
 
 /**
  * Up to this many names added during a scan are kept in a separate list, because merging them into the main

@@ -15,9 +15,9 @@
  * This file also computes partition statistics from table keys and records.
  */
 import { hash } from 'node:crypto';
-import { crc32 } from 'node:zlib';
 import type { RecordView } from '../storage.js';
 import { expiryBytes, neverExpires, readExpiry, versionBytes, writeExpiry } from '../version.js';
+import { checksum } from './checksum.js';
 
 /** The longest key that the table stores without hashing. */
 export const keyBytesMax = 1000;
@@ -62,10 +62,7 @@ export function writeTableKey(
   target[at] = position >>> 8;
   target[at + 1] = position;
   const start = at + positionBytes;
-  if (keyEnd - keyStart <= keyBytesMax) {
-    key.copy(target, start, keyStart, keyEnd);
-    return start + keyEnd - keyStart;
-  }
+  if (keyEnd - keyStart <= keyBytesMax) return copyBytes(target, start, key, keyStart, keyEnd);
   key.copy(target, start, keyStart, keyStart + longKeyBytes - hashBytes);
   const digest = hash('sha256', key.subarray(keyStart, keyEnd), 'buffer');
   digest.copy(target, start + longKeyBytes - hashBytes);
@@ -94,8 +91,18 @@ export function writeRecord(
     at = target.writeUInt32LE(key.end - key.start, at);
     at += key.bytes.copy(target, at, key.start, key.end);
   }
-  at += record.value.copy(target, at, record.valueStart, record.valueEnd);
-  return target.writeUInt32LE(crc32(target.subarray(keyAt, at)), at);
+  at = copyBytes(target, at, record.value, record.valueStart, record.valueEnd);
+  return target.writeInt32LE(checksum(target, keyAt, at), at);
+}
+
+/** `Buffer.copy` allocates a view of the range, and costs as much as a loop over this many bytes. */
+const loopedBytesMax = 64;
+
+/** Copies `source[start..end)` to `target[at..]`, and returns the end offset in `target`. */
+function copyBytes(target: Buffer, at: number, source: Buffer, start: number, end: number): number {
+  if (end - start > loopedBytesMax) return at + source.copy(target, at, start, end);
+  for (let i = 0; i < end - start; i++) target[at + i] = source[start + i]!;
+  return at + end - start;
 }
 
 /** Verifies the checksum of the table key and record in `bytes[keyAt..end)`. */
@@ -103,8 +110,7 @@ export function isIntact(bytes: Buffer, keyAt: number, recordAt: number, end: nu
   const format = bytes[recordAt + 1];
   if (format !== stayingFormat && format !== expiringFormat) return false;
   if (end - recordAt < bodyOf(bytes, recordAt) - recordAt + checksumBytes) return false;
-  const checksum = bytes.readUInt32LE(end - checksumBytes);
-  return crc32(bytes.subarray(keyAt, end - checksumBytes)) === checksum;
+  return checksum(bytes, keyAt, end - checksumBytes) === bytes.readInt32LE(end - checksumBytes);
 }
 
 /** Points `out` at an intact record in `bytes[recordAt..end)`. */
@@ -155,36 +161,30 @@ export function noStatistics(): PartitionStatistics {
   return { count: 0, liveCount: 0, bytesUsed: 0 };
 }
 
-export function addStatistics(to: PartitionStatistics, change: PartitionStatistics): void {
-  to.count += change.count;
-  to.liveCount += change.liveCount;
-  to.bytesUsed += change.bytesUsed;
-}
+/**
+ * One key's contribution to the statistics: the bytes that its record uses, negated for a tombstone, or 0 if
+ * the key has no record.
+ */
+export type Footprint = number;
 
 /**
- * Subtracts directly instead of adding a negated change, because multiplying 0 by -1 gives -0. V8 cannot
- * store -0 as a small integer, so every put would allocate.
+ * Returns the footprint of `record[recordAt..end)`, which may be corrupt. An undefined or empty `record`
+ * means that the key has no record.
  */
-export function subtractStatistics(from: PartitionStatistics, change: PartitionStatistics): void {
-  from.count -= change.count;
-  from.liveCount -= change.liveCount;
-  from.bytesUsed -= change.bytesUsed;
-}
-
-/**
- * Returns one key's contribution to the statistics. The key's record, which may be corrupt, is
- * `record[recordAt..end)`. An undefined or empty `record` means that the key has no record.
- */
-export function statisticsOf(
+export function footprintOf(
   tableKeyBytes: number,
   record: Buffer | undefined,
   recordAt: number,
   end: number,
-): PartitionStatistics {
-  if (record === undefined || recordAt === end) return noStatistics();
-  return {
-    count: 1,
-    liveCount: isLive(record, recordAt) ? 1 : 0,
-    bytesUsed: tableKeyBytes + end - recordAt + tableOverheadBytes,
-  };
+): Footprint {
+  if (record === undefined || recordAt === end) return 0;
+  const bytes = tableKeyBytes + end - recordAt + tableOverheadBytes;
+  return isLive(record, recordAt) ? bytes : -bytes;
+}
+
+/** Updates the statistics for a key whose record changes. */
+export function countChange(statistics: PartitionStatistics, before: Footprint, after: Footprint): void {
+  statistics.count += Number(after !== 0) - Number(before !== 0);
+  statistics.liveCount += Number(after > 0) - Number(before > 0);
+  statistics.bytesUsed += Math.abs(after) - Math.abs(before);
 }

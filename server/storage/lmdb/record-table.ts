@@ -11,7 +11,7 @@ import type { RootDatabase } from 'lmdb';
 import { reasonOf } from '../../../platform/rkv-error.js';
 import { StorageError } from '../storage.js';
 import { diskFull, freeBytesOf, isDiskFull } from './log-disk.js';
-import { positionBytes } from './record-format.js';
+import { type Footprint, footprintOf, positionBytes } from './record-format.js';
 
 export interface TableWrite {
   key: Buffer;
@@ -108,6 +108,12 @@ export class RecordTable {
   /** The size of the record found by the last `get`. */
   get lastBytes(): number {
     return (this.#database as unknown as { lastSize: number }).lastSize;
+  }
+
+  /** Returns the footprint of a table key's record. */
+  footprint(key: Buffer): Footprint {
+    const record = this.get(key);
+    return footprintOf(key.length, record, 0, this.lastBytes);
   }
 
   /** Yields a snapshot of a partition's records in table key order, starting after `after` if it is given. */
@@ -232,6 +238,10 @@ export class RecordTable {
 
 export function bytesOf({ key, record }: TableWrite): number {
   return key.length + (record?.length ?? 0);
+}
+
+export function footprintAfter({ key, record }: TableWrite): Footprint {
+  return footprintOf(key.length, record, 0, record?.length ?? 0);
 }
 
 function pagesOf({ treeBranchPageCount, treeLeafPageCount, overflowPages }: PageCounts): number {

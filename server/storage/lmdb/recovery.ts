@@ -12,13 +12,8 @@
  */
 import { StorageError } from '../storage.js';
 import { findGroups, forEachOperation, type GroupHeader, readGroup } from './log-format.js';
-import {
-  addStatistics,
-  type PartitionStatistics,
-  statisticsOf,
-  subtractStatistics,
-} from './record-format.js';
-import type { RecordTable, TableWrite } from './record-table.js';
+import { countChange, type PartitionStatistics } from './record-format.js';
+import { footprintAfter, type RecordTable, type TableWrite } from './record-table.js';
 import {
   identityWrite,
   placeWrite,
@@ -112,9 +107,7 @@ function replay(
     const position = key.readUInt16BE(0);
     const statistics = changed.get(position) ?? { ...readStatistics(table, position) };
     changed.set(position, statistics);
-    const before = table.get(key);
-    subtractStatistics(statistics, statisticsOf(key.length, before, 0, table.lastBytes));
-    addStatistics(statistics, statisticsOf(key.length, record, 0, record?.length ?? 0));
+    countChange(statistics, table.footprint(key), footprintAfter({ key, record }));
     put({ key, record });
   });
   for (const [position, statistics] of changed) put(statisticsWrite(position, statistics));
