@@ -10,6 +10,8 @@
  * a long key, a prefix plus a hash (see record-format.ts). When a checkpoint starts, the recent layer becomes
  * the moving layer.
  *
+ * A key filter (key-filter.ts) rules out most new keys before the last two layers are searched.
+ *
  * Every record read from the table is verified. A corrupt record is never served: a get throws, and a scan
  * skips and reports it.
  */
@@ -17,6 +19,7 @@ import assert from 'node:assert/strict';
 import { type HashSeed, hashKey } from '../key-table.js';
 import { emptyRecordView, type RecordView, type Storage, StorageError } from '../storage.js';
 import type { Growth } from './disk-budget.js';
+import { KeyFilter } from './key-filter.js';
 import { deleteKind, operationHeaderBytes, putKind, writeOperationHeader } from './log-format.js';
 import { type LayerWrite, MemoryLayer } from './memory-layer.js';
 import {
@@ -43,6 +46,8 @@ export interface StoreParts {
   readonly log: WriteAheadLog;
   /** The secret seed for hashing keys. */
   readonly hashSeed: HashSeed;
+  /** The memory of the partitions' key filters. */
+  readonly filterWords: Int32Array;
   /**
    * If the store clearly has space for the operation, deducts it from the disk budget and returns true.
    * Otherwise `admit` must decide.
@@ -71,6 +76,9 @@ export class LmdbStorage implements Storage {
   #isRetry = false;
   readonly #now: PartitionStatistics;
   #inTable: PartitionStatistics;
+  readonly #filter: KeyFilter;
+  /** The hash of the name that `#find` last looked up. */
+  #hash = 0;
   #isVisiting = false;
   /** The sorted names of in-memory keys, kept while a scan is in progress. */
   #names: NamesInMemory | undefined;
@@ -85,6 +93,7 @@ export class LmdbStorage implements Storage {
   constructor(position: number, store: StoreParts, statistics: PartitionStatistics) {
     this.position = position;
     this.#store = store;
+    this.#filter = new KeyFilter(store.filterWords, position, statistics.count === 0);
     this.#now = { ...statistics };
     this.#inTable = { ...statistics };
   }
@@ -107,7 +116,7 @@ export class LmdbStorage implements Storage {
 
   get(key: Buffer, keyStart: number, keyEnd: number, out: RecordView): boolean {
     const layer = this.#findKey(key, keyStart, keyEnd);
-    if (layer === undefined) return this.#inTable.count > 0 && this.#getFromTable(key, keyStart, keyEnd, out);
+    if (layer === undefined) return this.#mayBeInTable() && this.#getFromTable(key, keyStart, keyEnd, out);
     if (layer.recordAt === layer.end) return false;
     viewRecord(layer.bytes, layer.recordAt, layer.end, out);
     return true;
@@ -166,7 +175,9 @@ export class LmdbStorage implements Storage {
   ): boolean {
     const view = emptyRecordView();
     this.#names ??= new NamesInMemory(this.#namesInMemory());
-    const names = this.#names.after(after && this.#nameOf(after));
+    const afterName = after && this.#nameOf(after);
+    const names = this.#names.after(afterName);
+    const filter = this.#filter.learnsFrom(afterName) ? this.#filter : undefined;
     let visited = 0;
     /** Visits the next in-memory name unless it was removed. Returns false if the limit is reached. */
     const visitNext = (): boolean => {
@@ -187,6 +198,7 @@ export class LmdbStorage implements Storage {
         after && this.#writeKey(after, 0, after.length),
       )) {
         const name = entry.key.toString('latin1', positionBytes);
+        filter?.addScanned(name, this.#hashOf(entry.key, positionBytes, entry.key.length));
         while (names.next !== undefined && names.next < name) if (!visitNext()) return true;
         if (names.next === name) {
           if (!visitNext()) return true;
@@ -201,6 +213,7 @@ export class LmdbStorage implements Storage {
         visit(key, view);
         visited++;
       }
+      filter?.endScan();
       while (names.next !== undefined) if (!visitNext()) return true;
       // The scan is complete.
       this.#names = undefined;
@@ -263,7 +276,7 @@ export class LmdbStorage implements Storage {
     return this.#moving.writes();
   }
 
-  /** Returns the statistics that the table will have for this partition after the next of those writes. */
+  /** Returns the statistics that the table will have for this partition after the next writes from `moving`. */
   inTableAfter(writes: readonly LayerWrite[]): PartitionStatistics {
     const statistics = { ...this.#inTable };
     for (const write of writes) {
@@ -295,8 +308,9 @@ export class LmdbStorage implements Storage {
    */
   #accept(bytes: Buffer, keyAt: number, recordAt: number, end: number): void {
     const before = this.#footprintOf(bytes, keyAt, recordAt);
-    // The lookup has left the recent layer's cursor at this key.
+    // The lookup has left the recent layer's cursor at this key, and its hash in `#hash`.
     this.#recent.put(bytes, keyAt, recordAt, end, before);
+    if (before === 0) this.#filter.add(this.#hash);
     countChange(this.#now, before, footprintOf(recordAt - keyAt, bytes, recordAt, end));
     if (this.#names?.add(bytes.toString('latin1', keyAt + positionBytes, recordAt)) === false)
       this.#names = undefined;
@@ -306,9 +320,14 @@ export class LmdbStorage implements Storage {
   #footprintOf(bytes: Buffer, keyAt: number, keyEnd: number): Footprint {
     const layer = this.#find(bytes, keyAt + positionBytes, keyEnd);
     if (layer !== undefined) return footprintOf(keyEnd - keyAt, layer.bytes, layer.recordAt, layer.end);
-    if (this.#inTable.count === 0) return 0;
+    if (!this.#mayBeInTable()) return 0;
     if (this.#isLastKey(bytes, keyAt, keyEnd)) return this.#last;
     return this.#store.table.footprint(bytes.subarray(keyAt, keyEnd));
+  }
+
+  /** Whether the table may have a record for the name that `#find` last looked up. */
+  #mayBeInTable(): boolean {
+    return this.#inTable.count > 0 && this.#filter.mayHave(this.#hash);
   }
 
   #isLastKey(bytes: Buffer, keyAt: number, keyEnd: number): boolean {
@@ -348,10 +367,15 @@ export class LmdbStorage implements Storage {
 
   /** Returns the first in-memory layer that has an entry for a name; see `MemoryLayer.find`. */
   #find(name: Buffer, start: number, end: number): MemoryLayer | undefined {
+    this.#hash = this.#hashOf(name, start, end);
+    if (this.#recent.find(this.#hash, name, start, end)) return this.#recent;
+    if (!this.#filter.mayHave(this.#hash)) return undefined;
+    return this.#moving.find(this.#hash, name, start, end) ? this.#moving : undefined;
+  }
+
+  #hashOf(name: Buffer, start: number, end: number): number {
     const { low, high } = this.#store.hashSeed;
-    const hash = hashKey(name, start, end, low, high);
-    if (this.#recent.find(hash, name, start, end)) return this.#recent;
-    return this.#moving.find(hash, name, start, end) ? this.#moving : undefined;
+    return hashKey(name, start, end, low, high);
   }
 
   /** Returns the names of all operations that may not be in the table yet, possibly with duplicates. */

@@ -7,6 +7,7 @@ import { StorageError, type StoreDone } from '../storage.js';
 import { checkpoint } from './checkpoint.js';
 import { ClockNotes } from './clock-notes.js';
 import { DiskBudget, type Growth } from './disk-budget.js';
+import { newFilterWords } from './key-filter.js';
 import { LmdbStorage, type StoreParts } from './lmdb-storage.js';
 import { diskFull, foreignStore, type LogDisk } from './log-disk.js';
 import { noStatistics, type PartitionStatistics, positionsMax } from './record-format.js';
@@ -117,6 +118,7 @@ export class OpenStore implements DurableStore {
       table,
       log: this.#log,
       hashSeed,
+      filterWords: newFilterWords(),
       admitsQuickly: (bytes) => this.#admitsQuickly(bytes),
       admit: (bytes, growth) => this.#admit(bytes, growth),
       reserve: (bytes, isDelete) => this.#reserve(bytes, isDelete),
