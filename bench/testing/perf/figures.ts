@@ -22,6 +22,8 @@ import { failureWindow, hintsDrained, memoryRestarts } from './outage-figures.js
 import { pageFigures } from './page-figures.js';
 import { peerFigures } from './peer-figures.js';
 import {
+  durableInserts,
+  durableInsertsLong,
   durablePuts,
   memoryPerKey,
   serverPipelined,
@@ -46,6 +48,8 @@ export const figures: readonly Figure[] = [
   memoryPerKey,
   failureWindow,
   durablePuts,
+  durableInserts,
+  durableInsertsLong,
   joinToSettled,
   handoffRate,
   joinThroughput,

@@ -43,6 +43,8 @@ export async function runTimed(
 export interface RedisBenchmarkRun {
   /** Requests per second by test name, for example `SET` and `GET`. */
   opsPerSecond: Record<string, number>;
+  /** The 99th percentile of the latency by test name. */
+  p99Ms: Record<string, number>;
   /** User and system CPU time of redis-benchmark per request. */
   cpuUsPerOp: number;
 }
@@ -60,11 +62,15 @@ export async function redisBenchmark(
   const all = ['-p', port, '-t', 'set,get', '-d', 100, '-r', 100_000, '-n', requests, '--csv', ...flags];
   const { stdout, cpuSeconds } = await runTimed(program, all.map(String));
   const opsPerSecond: Record<string, number> = {};
-  for (const [, test = '', rate = ''] of stdout.matchAll(/^"([A-Z]+)","([\d.]+)"/gm))
+  const p99Ms: Record<string, number> = {};
+  // The columns are the test, the rate, and the mean, minimum, p50, p95, p99 and maximum latency.
+  for (const [line, test = '', rate = ''] of stdout.matchAll(/^"([A-Z]+)","([\d.]+)".*/gm)) {
     opsPerSecond[test] = Number(rate);
+    p99Ms[test] = Number(line.split('","')[6]);
+  }
   const tests = Object.keys(opsPerSecond).length;
   if (tests === 0) throw new CannotMeasureError(`${program} printed no results: ${stdout}`);
-  return { opsPerSecond, cpuUsPerOp: (cpuSeconds * 1e6) / (tests * requests) };
+  return { opsPerSecond, p99Ms, cpuUsPerOp: (cpuSeconds * 1e6) / (tests * requests) };
 }
 
 /** Stores about `keys` values of 100 bytes and returns the growth in resident memory per key. */
@@ -80,6 +86,18 @@ export async function bytesPerKey({ port, pid }: RunningServer, keys: number): P
   if (!(stored > keys / 2))
     throw new CannotMeasureError(`the server has ${stdout.trim()} keys instead of about ${keys}`);
   return ((await residentBytes(pid)) - before) / stored;
+}
+
+/** Returns the user and system CPU time that all threads of a server have used. */
+export async function cpuMsOf({ pid }: RunningServer): Promise<number> {
+  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
+  if (stat === '') throw new CannotMeasureError('this system has no CPU times in /proc');
+  // The times are fields 14 and 15, in hundredths of a second. Field 2 is a name in parentheses.
+  const [user, system] = stat
+    .slice(stat.lastIndexOf(')') + 2)
+    .split(' ')
+    .slice(11, 13);
+  return (Number(user) + Number(system)) * 10;
 }
 
 async function residentBytes(pid: number): Promise<number> {

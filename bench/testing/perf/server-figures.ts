@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { CannotMeasureError, type Figure, type FigureOptions } from './figure.js';
-import { bytesPerKey, redisBenchmark, run } from './programs.js';
-import { startRedis, startRkvServer } from './servers.js';
+import { bytesPerKey, cpuMsOf, redisBenchmark, run } from './programs.js';
+import { type RunningServer, startRedis, startRkvServer } from './servers.js';
 
 const simulation = fileURLToPath(new URL('../../../server/testing/simulation/speed.js', import.meta.url));
 
@@ -39,18 +39,28 @@ export const simulationSpeed: Figure = {
 const inFlight = 64;
 const flushesMeasured = 101;
 
-/**
- * Both servers sync before they reply and use the same file system: RKV_PERF_DIR, or the temporary directory.
- */
+/** Both servers sync before they reply and use the same file system: RKV_PERF_DIR, or the temporary directory. */
+function durableFolder(): Promise<string> {
+  return mkdtemp(join(process.env.RKV_PERF_DIR ?? tmpdir(), 'rkv-perf-durable-'));
+}
+
+function startDurableRedis(folder: string): Promise<RunningServer> {
+  return startRedis(['--appendonly', 'yes', '--appendfsync', 'always', '--dir', folder]);
+}
+
+function startDurableRkv(folder: string, flags: readonly string[] = []): Promise<RunningServer> {
+  return startRkvServer([...flags, '--data-dir', join(folder, 'rkv'), '--durability', 'sync']);
+}
+
 export const durablePuts: Figure = {
   id: 'durable-puts',
   title: `rkv server, --durability sync, ${inFlight} puts in flight / Redis with appendfsync always`,
   target: { kind: 'at least', value: 0.64 },
   unit: '',
   prepare: async ({ isQuick }) => {
-    const folder = await mkdtemp(join(process.env.RKV_PERF_DIR ?? tmpdir(), 'rkv-perf-durable-'));
-    const redis = await startRedis(['--appendonly', 'yes', '--appendfsync', 'always', '--dir', folder]);
-    const rkv = await startRkvServer(['--n', '1', '--data-dir', join(folder, 'rkv'), '--durability', 'sync']);
+    const folder = await durableFolder();
+    const redis = await startDurableRedis(folder);
+    const rkv = await startDurableRkv(folder, ['--n', '1']);
     const flags = ['-t', 'set', '-c', String(inFlight)];
     const puts = isQuick ? 5_000 : 50_000;
     const perSecond = async (port: number, count: number) =>
@@ -78,6 +88,59 @@ export const durablePuts: Figure = {
     };
   },
 };
+
+export const durableInserts: Figure = {
+  ...compareInserts('durable-inserts', 1_000_000),
+  target: { kind: 'at least', value: 0.4 },
+};
+
+/** The first checkpoint starts after about 470,000 keys, so only a longer run shows the sustained rate. */
+export const durableInsertsLong: Figure = {
+  ...compareInserts('durable-inserts-long', 3_000_000),
+  repeatsMax: 3,
+};
+
+/** rkv runs with its default number of replicas, so it also maintains Merkle trees. */
+function compareInserts(id: string, keys: number): Figure {
+  return {
+    id,
+    title: `rkv server, --durability sync, ${keys.toLocaleString('en-US')} new keys under redis-benchmark -c 8 -P 32 / Redis with appendfsync always`,
+    unit: '',
+    prepare: async (options) => ({
+      once: async () => {
+        const peer = await insertInto(startDurableRedis, requests(options, keys));
+        const ours = await insertInto(startDurableRkv, requests(options, keys));
+        const details = [
+          `${rate(ours.perSecond)} to ${rate(peer.perSecond)}`,
+          `p99 ${ours.p99Ms.toFixed(1)} to ${peer.p99Ms.toFixed(1)} ms`,
+          `CPU ${ours.cpuUs.toFixed(1)} to ${peer.cpuUs.toFixed(1)} µs a key`,
+        ];
+        return { value: ours.perSecond / peer.perSecond, detail: details.join(', ') };
+      },
+      close: async () => {},
+    }),
+  };
+}
+
+/** Measures inserts into a new, empty server. It is stopped afterwards, so that its background work ends too. */
+async function insertInto(
+  start: (folder: string) => Promise<RunningServer>,
+  keys: number,
+): Promise<{ perSecond: number; p99Ms: number; cpuUs: number }> {
+  const folder = await durableFolder();
+  let server: RunningServer | undefined;
+  try {
+    server = await start(folder);
+    const beforeMs = await cpuMsOf(server);
+    const flags = ['-t', 'set', '-r', '1000000000', '-c', '8', '-P', '32'];
+    const { opsPerSecond, p99Ms } = await redisBenchmark(server.port, keys, flags);
+    const cpuUs = (((await cpuMsOf(server)) - beforeMs) * 1000) / keys;
+    return { perSecond: opsPerSecond.SET ?? 0, p99Ms: p99Ms.SET ?? 0, cpuUs };
+  } finally {
+    await server?.close();
+    await rm(folder, { recursive: true, force: true });
+  }
+}
 
 /**
  * Returns the median time to flush an existing page to disk. The ratio of rkv to Redis depends mostly on this
