@@ -82,7 +82,7 @@ export interface LocalCluster {
   readonly missing: readonly string[];
   /** Rejects new requests, and resolves when all in-flight requests have finished. */
   drain(): Promise<void>;
-  /** Stops all servers and waits for them to exit. In-flight requests get no reply. */
+  /** Stops all servers and waits for them to exit. In-flight requests may get no reply. */
   stop(): Promise<void>;
   /** Sends a signal to the server at an index. With SIGKILL, it also waits for the process to exit. */
   kill(index: number, signal: NodeJS.Signals): Promise<void>;

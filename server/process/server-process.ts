@@ -17,6 +17,9 @@ import { missingMembers } from './local-membership.js';
 import { logLibraryOutput, logLines } from './log.js';
 import { type ClusterOptions, type RunningServer, startServer } from './start-server.js';
 
+/** This is short, because the launcher sends SIGKILL a few seconds after SIGTERM. */
+const signalledDrainMs = 500;
+
 async function main(options: ProcessOptions): Promise<void> {
   endOnErrorsOf([options.data?.storage, options.vnode]);
   const log = logLines(options.name);
@@ -33,11 +36,15 @@ async function main(options: ProcessOptions): Promise<void> {
   };
   server.failed.then(fail);
   process.on('disconnect', stop);
-  process.on('SIGTERM', stop);
+  let drained: Promise<void> | undefined;
+  // After a drain, `stop` also hands this server's keys over to the members that keep running.
+  process.on('SIGTERM', () => (drained ?? server.drain(signalledDrainMs)).then(stop, fail));
   process.on('message', (message) => {
     const request = launcherMessageSchema.parse(message);
-    if (request.kind === 'drain') server.drain().then(() => report({ kind: 'drained' }), fail);
-    else begin(options, server, request).catch(fail);
+    if (request.kind === 'drain') {
+      drained = server.drain();
+      drained.then(() => report({ kind: 'drained' }), fail);
+    } else begin(options, server, request).catch(fail);
   });
   // The channel may have closed before 'disconnect' had a listener.
   if (!process.connected) stop();
