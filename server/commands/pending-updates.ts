@@ -3,6 +3,7 @@
  * coordinator, so a later plain command of the same pipeline would overtake it, and has to wait instead.
  */
 import type { ByteRange } from '../byte-range.js';
+import { hashKey } from '../storage/key-table.js';
 
 export class PendingUpdates {
   /** The number of updates by hash of the key. A collision only makes a command wait needlessly. */
@@ -30,9 +31,7 @@ export class PendingUpdates {
   }
 }
 
-/** Computes FNV-1a, shortened to a small integer, which a map stores without allocating. */
+/** Returns a small integer, which a map stores without allocating. */
 function hashOf({ bytes, start, end }: ByteRange): number {
-  let hash = 0x811c9dc5;
-  for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
-  return hash >>> 2;
+  return hashKey(bytes, start, end, 0, 0) >> 2;
 }

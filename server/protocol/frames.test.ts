@@ -205,6 +205,31 @@ const message: fc.Arbitrary<Message> = fc.oneof(
       write: (writer) => writer.gossip(digest, delta),
     }),
   ),
+  fc
+    .record(
+      {
+        view: count,
+        stage: fc.nat(3),
+        isStarting: fc.boolean(),
+        isStopping: fc.boolean(),
+        isSettled: fc.boolean(),
+      },
+      { noNullPrototype: true },
+    )
+    .map(
+      (handover): Message => ({
+        told: { kind: messageKind.handover, handover },
+        write: (writer) => writer.handover(handover),
+      }),
+    ),
+  fc
+    .string({ unit: 'grapheme' })
+    .map(
+      (text): Message => ({
+        told: { kind: messageKind.settings, text },
+        write: (writer) => writer.settings(text),
+      }),
+    ),
   fc.tuple(ref, fc.string({ unit: 'grapheme' }), fc.boolean()).map(
     ([to, text, isAsk]): Message => ({
       told: { kind: isAsk ? messageKind.peerRequest : messageKind.peerReply, ...to, text },
@@ -256,6 +281,10 @@ function tell(read: LinkMessage): Told {
       return { kind, hello: read.hello };
     case messageKind.ringEpoch:
       return { kind, ringEpoch: read.ringEpoch };
+    case messageKind.handover:
+      return { kind, handover: read.handover };
+    case messageKind.settings:
+      return { kind, text: read.text };
     case messageKind.gossip:
       return { kind, digest: read.digest, delta: read.delta };
     case messageKind.peerRequest:
