@@ -222,14 +222,12 @@ const message: fc.Arbitrary<Message> = fc.oneof(
         write: (writer) => writer.handover(handover),
       }),
     ),
-  fc
-    .string({ unit: 'grapheme' })
-    .map(
-      (text): Message => ({
-        told: { kind: messageKind.settings, text },
-        write: (writer) => writer.settings(text),
-      }),
-    ),
+  fc.string({ unit: 'grapheme' }).map(
+    (text): Message => ({
+      told: { kind: messageKind.settings, text },
+      write: (writer) => writer.settings(text),
+    }),
+  ),
   fc.tuple(ref, fc.string({ unit: 'grapheme' }), fc.boolean()).map(
     ([to, text, isAsk]): Message => ({
       told: { kind: isAsk ? messageKind.peerRequest : messageKind.peerReply, ...to, text },

@@ -4,19 +4,11 @@
  */
 import { RandomStream } from '../cluster/random-stream.js';
 import { SimulatedCluster, type SimulatedClusterOptions } from '../cluster/simulated-cluster.js';
-import type { Violation } from '../runs/run-result.js';
+import type { PlannedResult, Violation } from '../runs/run-result.js';
 import { ContendedLoad, countingCommands } from './contended-load.js';
 import { judgeUpdates } from './judge-updates.js';
 import { PlannedChanges } from './planned-changes.js';
 import type { ChangeKind, PlannedSettings } from './planned-settings.js';
-
-export interface PlannedResult {
-  readonly violations: readonly Violation[];
-  /** The changes that were made. */
-  readonly changes: readonly ChangeKind[];
-  readonly requests: number;
-  readonly simulatedMs: number;
-}
 
 /** How long the load runs before the first change and after the last. */
 const calmMs = 200;

@@ -3,10 +3,9 @@
  * reached.
  */
 
-import type { PlannedResult } from '../planned/planned-run.js';
 import { ProbeCounts, probes } from './probing.js';
 import type { FailureExplanation } from './replay.js';
-import { failuresOf, type RunResult } from './run-result.js';
+import { failuresOf, type PlannedResult, type RunResult } from './run-result.js';
 
 export class Report {
   readonly #seeds = new Set<number>();

@@ -34,6 +34,13 @@ export interface RunResult {
   readonly probes: ProbeCounts;
 }
 
+/** The result of a run of planned changes without faults. */
+export interface PlannedResult extends Pick<RunResult, 'violations' | 'simulatedMs'> {
+  /** The kinds of the changes that were made. */
+  readonly changes: readonly string[];
+  readonly requests: number;
+}
+
 /** The violations that make the run a failure. */
 export function failuresOf({ violations }: Pick<RunResult, 'violations'>): Violation[] {
   return violations.filter(({ notPromised }) => notPromised === undefined);
