@@ -116,6 +116,8 @@ export class Handover {
 
   /** Asks the other members to stop using this node. It may exit once `isComplete` is true. */
   stop(): void {
+    // A stopping node sends no commands, so it has no reason to wait for members that it has not reached yet.
+    this.#isStarting = false;
     this.#isStopping = true;
     this.update();
   }

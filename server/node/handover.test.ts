@@ -135,6 +135,14 @@ describe('a shutdown', () => {
     expect(stop(cluster, 2)).toBeLessThan(3000);
   });
 
+  it('ends at once if the member has not reached any other since its start', () => {
+    const cluster = ready();
+    for (const node of [0, 1, 2]) cluster.crash(node);
+    cluster.restart(0);
+    cluster.run(500);
+    expect(stop(cluster, 0)).toBeLessThan(100);
+  });
+
   it('ends at once if all members stop together', () => {
     const cluster = ready();
     for (const node of [0, 1, 2]) cluster.stop(node, () => {});

@@ -57,7 +57,7 @@ const given = await yargs(hideBin(process.argv))
   .option('trace', { type: 'boolean', default: false, describe: 'Print what the nodes log, with its time' })
   .option('shrink', { type: 'boolean', default: true, describe: 'Shrink a failing run to a minimal one' })
   .option('json', { type: 'boolean', default: false, describe: 'Print the report as JSON' })
-  .conflicts({ seed: ['seeds', 'soak', 'replay'], seeds: ['soak', 'replay'], soak: 'replay' })
+  .conflicts({ seed: ['seeds', 'soak', 'replay'], seeds: ['soak', 'replay'], soak: 'replay', only: 'replay' })
   .strict()
   .fail((message, error) => fail(message ?? error.message))
   .parseAsync();
@@ -129,7 +129,8 @@ function runChanges(seed: number): void {
     onLine?.({ atMs, node, event, details }),
   );
   const { violations, changes, requests } = result;
-  const verdict = violations.length === 0 ? 'ok' : `${violations[0]!.id} BROKEN`;
+  const withoutViolation = changes.length > 0 && requests > 0 ? 'ok' : 'nothing checked';
+  const verdict = violations.length === 0 ? withoutViolation : `${violations[0]!.id} BROKEN`;
   const made = `changes: ${changes.join(' ') || 'none'}`;
   say(
     `seed ${seed}, planned: ${verdict}, ${requests} requests; ${describePlannedSettings(settings)}; ${made}`,
