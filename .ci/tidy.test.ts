@@ -54,6 +54,7 @@ const order = [
   'server/security',
   'server/node',
   'server/commands',
+  'server/services',
   'server/admin',
   'server/handoff',
   'server/peers',
@@ -71,6 +72,7 @@ const order = [
   'server/storage',
   'server/membership',
   'server/ring',
+  'server/services/service.ts',
   'server',
   'results',
   'platform',
@@ -80,6 +82,7 @@ const order = [
 const pure = [
   'server/node',
   'server/commands',
+  'server/services',
   'server/admin',
   'server/handoff',
   'server/peers',
@@ -108,7 +111,15 @@ const impure = [
   'bench/faults/perform-command.ts',
   'bench/verify/history-file/read-history.ts',
 ];
-const pureModules = ['node:assert/strict', 'node:crypto', 'edn-data', 'hdr-histogram-js', 'zod'];
+const pureModules = [
+  'node:assert/strict',
+  'node:crypto',
+  'edn-data',
+  'hdr-histogram-js',
+  'zod',
+  'msgpackr',
+  'node:buffer',
+];
 const impureGlobals: readonly (readonly [RegExp, string])[] = [
   [/(?<!instanceof )\bDate\b(?!\.UTC)/, 'take the wall clock as an argument'],
   [/\bperformance\b/, 'take a monotonic clock as an argument'],

@@ -6,6 +6,7 @@
 
 import type { ClusterState, MemberAddress } from './membership/index.js';
 import type { Checksum } from './protocol/index.js';
+import type { Service, ServiceDisk } from './services/service.js';
 import type { NodeStore, StorageFactory } from './storage/index.js';
 import type { VnodeCommands } from './vnode/index.js';
 
@@ -49,6 +50,9 @@ export interface Environment {
   saveCluster?(cluster: SavedCluster): void;
   /** Custom commands defined by the user. */
   readonly vnodeCommands?: VnodeCommands | undefined;
+  readonly services?: readonly Service[] | undefined;
+  /** Returns a service's part of the data directory. If undefined, services only have memory. */
+  readonly serviceDisk?: ((service: string) => ServiceDisk) | undefined;
   /** Users and their permissions. If undefined, every client may do everything. */
   readonly access?: Access;
   /**

@@ -15,6 +15,8 @@ export {
   routeOf,
   type VnodeAnswer,
 } from './client/index.js';
+export { ServiceClient, type ServiceQuorum, type ServiceQuorumAnswer } from './client/service-client.js';
+export { defineService } from './extensions/service-definition.js';
 export { type DefineTest, storageConformance } from './extensions/storage-conformance.js';
 export { defineStorage, type StorageDefinition, type StorageInit } from './extensions/storage-definition.js';
 export { defineVnode, type VnodeDefinition } from './extensions/vnode-definition.js';
@@ -34,4 +36,11 @@ export {
   startServer,
 } from './process/start-server.js';
 export { ServerError, type ServerErrorCode } from './server-error.js';
+export type {
+  ServiceCommand,
+  ServiceDefinition,
+  ServiceHandoff,
+  ServiceQuery,
+  ServiceVnode,
+} from './services/service.js';
 export type { VnodeCommand, VnodeReply, VnodeResult } from './vnode/index.js';

@@ -5,7 +5,7 @@
  */
 import * as z from 'zod';
 import { type Consistency, consistencyDefault, type Quorum } from '../coordinator/index.js';
-import type { VnodeCommands } from '../vnode/index.js';
+import type { Environment } from '../environment.js';
 
 /** Every field is optional, because older versions report fewer settings. */
 export const sharedSettingsSchema = z.object({
@@ -15,6 +15,8 @@ export const sharedSettingsSchema = z.object({
   consistency: z.string().optional(),
   /** The sorted names of the custom commands. */
   commands: z.array(z.string()).optional(),
+  /** Describes each service. Older versions have none. */
+  services: z.array(z.string()).optional(),
 });
 
 export type SharedSettings = z.infer<typeof sharedSettingsSchema>;
@@ -33,16 +35,26 @@ export interface MemberDifferences {
 
 export function sharedSettingsOf(
   { quorum, consistency = consistencyDefault }: { quorum: Quorum; consistency?: Consistency | undefined },
-  commands: VnodeCommands | undefined,
+  { vnodeCommands, services = [] }: Pick<Environment, 'vnodeCommands' | 'services'>,
 ): SharedSettings {
   const { n, r, w } = quorum;
-  return { n, r, w, consistency, commands: [...(commands?.keys() ?? [])].sort() };
+  const described = services.map(
+    ({ replicas, calls }) => `${[...calls.keys()].sort().join(', ').toUpperCase()} (replicas: ${replicas})`,
+  );
+  return {
+    n,
+    r,
+    w,
+    consistency,
+    commands: [...(vnodeCommands?.keys() ?? [])].sort(),
+    services: described.sort(),
+  };
 }
 
 /** Compares the settings that both sides have reported. */
 export function settingDifferences(own: SharedSettings, theirs: SharedSettings): SettingDifference[] {
   return sharedSettingsSchema.keyof().options.flatMap((setting) => {
-    const [ours, other] = [own[setting], theirs[setting]];
+    const [ours, other] = [own, theirs].map((settings) => ({ services: [], ...settings })[setting]);
     if (ours === undefined || other === undefined || String(ours) === String(other)) return [];
     if (setting === 'r' && readsSeeWrites(own) === readsSeeWrites(theirs)) return [];
     return [{ setting, own: phraseOf(setting, ours), theirs: phraseOf(setting, other) }];
@@ -56,6 +68,8 @@ function readsSeeWrites({ n = 0, r = 0, w = 0 }: SharedSettings): boolean {
 
 function phraseOf(setting: keyof SharedSettings, value: number | string | readonly string[]): string {
   if (typeof value !== 'object') return `--${setting} ${value}`;
+  if (setting === 'services')
+    return value.length === 0 ? 'no --service' : `a --service that defines ${value.join(', ')}`;
   return value.length === 0 ? 'no --vnode' : `a --vnode that defines ${value.join(', ').toUpperCase()}`;
 }
 

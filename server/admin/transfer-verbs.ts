@@ -32,6 +32,7 @@ export const transferReportsSchema = z.object({
   limit: number,
   transfers: z.array(
     z.object({
+      service: z.string().optional(),
       kind: z.string(),
       partition: z.string(),
       from: z.string(),
@@ -135,6 +136,7 @@ export class TransferVerbs {
 
 /** One transfer, as reported by its sender or its receiver. */
 interface TransferReport {
+  readonly service?: string | undefined;
   readonly kind: string;
   readonly partition: string;
   readonly from: string;
@@ -214,6 +216,7 @@ function transferLines(transfer: TransferReport): string[] {
   return [
     '',
     `transfer type: ${kind}`,
+    ...(transfer.service === undefined ? [] : [`service: ${transfer.service}`]),
     `partition: ${partition}`,
     `objects transferred: ${records} of about ${recordsExpected}, ${bytes} bytes`,
     `time left: ${remainingMs === null ? 'not known yet' : `${(remainingMs / 1000).toFixed(1)} s`}`,

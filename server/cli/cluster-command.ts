@@ -59,6 +59,7 @@ async function runCluster(args: ClusterArguments): Promise<void> {
     consistency,
     data: dataOf(args),
     vnode: args.vnode,
+    services: args.service,
     nonAtomicMulti: args.nonAtomicMulti,
     onLog: (_, line) => {
       if (args.log) process.stderr.write(`${line}\n`);

@@ -10,7 +10,8 @@ import { ExitCode } from '../../platform/exit-codes.js';
 import { parseJoinPlace } from '../admin/join.js';
 import type { Quorum } from '../coordinator/index.js';
 import type { JoinPlace, LogEvent } from '../environment.js';
-import { endOnErrorsOf, loadStorage, vnodeCommandsOf } from '../extensions/load-extension.js';
+import { endOnErrorsOf, loadStorage, servicesOf, vnodeCommandsOf } from '../extensions/load-extension.js';
+import { checkServicesFit } from '../extensions/service-definition.js';
 import { nonAtomicMultiLimits } from '../node-options.js';
 import { checkedQuorum } from '../process/local-cluster.js';
 import { logLibraryOutput, logLines } from '../process/log.js';
@@ -82,7 +83,7 @@ async function runServer({ config, checkConfig, ...given }: ServerArguments): Pr
   const merged = settingsOf(given, config === undefined ? {} : await readServerConfig(config));
   const linkPort = merged.linkPort ?? (merged.port === 0 ? 0 : merged.port + linkPortOffset);
   const settings = { ...merged, linkPort };
-  endOnErrorsOf([settings.storage, settings.vnode]);
+  endOnErrorsOf([settings.storage, settings.vnode, ...settings.service]);
   const log = logLines(settings.name, { level: settings.logLevel, format: settings.logFormat });
   const restoreConsole = logLibraryOutput(log);
   try {
@@ -126,6 +127,7 @@ async function serve(
     clientsMax: limits.clientsMax,
     data,
     vnode: settings.vnode,
+    services: settings.service,
     shutdownDelayMs: prepared.shutdownDelayMs,
     secretFiles: [
       settings.clusterSecretFile,
@@ -246,16 +248,16 @@ async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
   if (metricsPort !== undefined) await attempt(() => checkPort(metricsPort, 'metrics port'));
   await attempt(() => ringSize === undefined || checkedRingSize(ringSize));
   const data = await attempt(() => dataOf(settings));
-  // Loads the modules now to validate them. The server gets them from the module cache later.
-  const { storage, vnode } = settings;
-  if (data !== undefined && storage !== undefined) await attempt(() => loadStorage(storage));
-  if (vnode !== undefined) await attempt(() => vnodeCommandsOf(vnode));
   const limits = await attempt(() => readServiceLimits(settings.limit));
   const handoffLimits = await attempt(() => transferLimitsOf(settings));
   const shutdownDelayMs = await attempt(() => shutdownDelayMsOf(settings));
   const members = await attempt(() => membersOf(settings));
   const join = await attempt(() => placesOf(settings));
   const quorum = await attempt(() => checkedQuorum(settings));
+  // Loads the modules now to validate them. The server gets them from the module cache later.
+  const { storage } = settings;
+  if (data !== undefined && storage !== undefined) await attempt(() => loadStorage(storage));
+  await attempt(() => checkModules(settings, quorum));
   const users = await attempt(() => usersOf(usersFile));
   const clusterSecret = await attempt(() =>
     readClusterSecret(settings.clusterSecretFile, settings.otherClusterSecretFile),
@@ -284,6 +286,15 @@ async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
     join: join!,
     quorum: quorum!,
   };
+}
+
+async function checkModules(
+  { vnode, service, consistency }: ServerSettings,
+  quorum: Quorum | undefined,
+): Promise<void> {
+  const commands = vnode === undefined ? undefined : await vnodeCommandsOf(vnode);
+  const services = await servicesOf(service);
+  if (quorum !== undefined) checkServicesFit(services, { quorum, consistency }, commands);
 }
 
 function throwAll(problems: readonly (ServerError | RingError)[]): void {

@@ -134,6 +134,13 @@ export const dataFlags = {
     describe:
       'module with custom commands (create one with "rkv new vnode"); all members need the same module [default: none]',
   },
+  service: {
+    ...list,
+    describe:
+      'module with a service (create one with "rkv new service"); repeatable; all members need the same services [default: none]',
+    schema: z.array(z.string().min(1)),
+    expected: 'a list of paths, for example ["./hits.ts"]',
+  },
   'data-dir': {
     type: 'string',
     describe: 'data directory [default: none, data is kept in memory]',

@@ -25,3 +25,14 @@ export const notLoggedInText = 'NOAUTH Authentication required.';
 export function notPermittedText(name: string): string {
   return `NOPERM this user has no permissions to run the '${name}' command`;
 }
+
+/** Returns the error reply if a client may not run a custom command or call a service. */
+export function accessRefusalOf(
+  rights: number,
+  { name, isReadOnly }: { name: string; isReadOnly: boolean },
+): string | undefined {
+  if ((rights & right.known) === 0) return notLoggedInText;
+  // A write's reply may reveal the value, so it also needs read permission.
+  const needed = isReadOnly ? right.read : right.read | right.write;
+  return (rights & needed) === needed ? undefined : notPermittedText(name);
+}

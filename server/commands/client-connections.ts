@@ -10,6 +10,7 @@
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../byte-range.js';
 import { immediateTicket, type ReplyReceiver, type RequestOutcome } from '../coordinator/index.js';
+import { failureText } from '../coordinator/request-failure.js';
 import type { Access, ClientPort, Environment } from '../environment.js';
 import type { NodeLimits } from '../node-options.js';
 import {
@@ -30,7 +31,6 @@ import { writeInvalidations } from './key-tracking.js';
 import { refuseAndAbort } from './multi-queue.js';
 import {
   existence,
-  failureText,
   gatherForm,
   replyForm,
   type VnodeNames,
@@ -132,6 +132,10 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     logOut(client, environment.access);
     this.#clients.add(client);
     return client;
+  }
+
+  get isDraining(): boolean {
+    return this.#isDraining;
   }
 
   /** While true, a client is paused as soon as it sends a write command. */

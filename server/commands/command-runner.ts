@@ -25,6 +25,7 @@ import { beginTrackedCommand, KeyTracking, type KeyTrackingOptions } from './key
 import { KeyUpdates, type KeyUpdatesOptions } from './key-updates.js';
 import { isQueuing, queueCommand, refuseAndAbort, runMultiCommand } from './multi-queue.js';
 import { reasonForRefusal } from './refused-commands.js';
+import { ServiceCommands, type ServiceCommandsOptions, serviceCommandSpecs } from './service-commands.js';
 import { SetCommands } from './set-commands.js';
 import { valueCommands } from './value-commands.js';
 import { VnodeCommandRunner, vnodeCommandSpecs } from './vnode-commands.js';
@@ -33,6 +34,7 @@ type CommandRunnerOptions = KeyCommandsOptions &
   KeyUpdatesOptions &
   KeySpaceCommandsOptions &
   AuthenticationCommandsOptions &
+  ServiceCommandsOptions &
   AdminCommandsOptions & {
     served: Pick<ServedRing, 'closedBecause'>;
     /** The wall clock, used for expiry. */
@@ -48,6 +50,7 @@ export class CommandRunner {
   readonly #served: Pick<ServedRing, 'closedBecause'>;
   readonly #limits: NodeLimits;
   readonly #vnodeCommands: VnodeCommandRunner;
+  readonly #serviceCommands: ServiceCommands;
   readonly #statistics: CommandStatistics;
   /** Indexed by command number. */
   readonly #handlers: readonly CommandHandler[];
@@ -59,6 +62,8 @@ export class CommandRunner {
     this.#served = options.served;
     this.#limits = options.limits;
     const specs = [...commandSpecs, ...vnodeCommandSpecs(options.vnodeCommands)];
+    const firstNumber = specs.length;
+    specs.push(...serviceCommandSpecs(options.services.targets));
     const statistics = new CommandStatistics(specs);
     this.#statistics = statistics;
     const tracking = new KeyTracking({ ...options, log: (event) => options.environment.log(event) });
@@ -66,6 +71,7 @@ export class CommandRunner {
     const keys = new KeyCommands({ ...options, tracking });
     const updates = new KeyUpdates({ ...options, tracking });
     this.#vnodeCommands = new VnodeCommandRunner({ ...options, updates, statistics });
+    this.#serviceCommands = new ServiceCommands({ ...options, statistics, firstNumber });
     this.#authentication = new AuthenticationCommands({ ...options, tracking });
     const values = valueCommands({ ...options, updates });
     this.#isUpdate = commandSpecs.map(({ name }) => name in values);
@@ -106,12 +112,15 @@ export class CommandRunner {
 
   /**
    * Whether the client's current command could overtake one of the client's own updates. Updates keep their
-   * order among themselves, and custom commands are updates.
+   * order among themselves, and custom commands are updates. Calls of services do not keep their order.
    */
-  followsUpdate({ reader, updates }: ClientSession): boolean {
+  followsUpdate(client: ClientSession): boolean {
+    const { reader, updates } = client;
     if (updates === undefined || updates.isEmpty) return false;
     const number = names.find(reader.buffer, reader.starts[0]!, reader.ends[0]!);
-    if (number === unknownWord || this.#isUpdate[number]) return false;
+    if (number === unknownWord)
+      return this.#serviceCommands.has(client) && this.#serviceCommands.followsCall(reader, updates);
+    if (this.#isUpdate[number]) return false;
     const [first, last, step] = commandSpecs[number]!.keys;
     // A command that reads or writes without naming a key, such as DBSIZE, concerns all keys.
     if (first === 0) return (neededRights[number]! & (right.read | right.write)) !== 0;
@@ -128,13 +137,7 @@ export class CommandRunner {
     const number = names.find(reader.buffer, reader.starts[0]!, reader.ends[0]!);
     if (client.tracking !== undefined) beginTrackedCommand(client.tracking, number === clientCommand);
     if (number === unknownWord) {
-      // A command named POST or Host: is probably an HTTP request from a browser. As in Redis, close the
-      // connection, so that a web page cannot run commands by putting them in the request.
-      if (httpWords.find(reader.buffer, reader.starts[0]!, reader.ends[0]!) !== unknownWord)
-        client.isEnding = true;
-      else if (isQueuing(client) && this.#vnodeCommands.has(client)) queueCommand(client, this.#limits);
-      else if (!this.#vnodeCommands.run(client) && !runMultiCommand(client, this.#limits))
-        refuseAndAbort(client, unknownCommandText(reader));
+      this.#runUnlisted(client);
       return;
     }
     const refusal = this.#refusalOf(client, number);
@@ -150,6 +153,19 @@ export class CommandRunner {
     this.#statistics.calls[number]!++;
     client.lastCommand = commandSpecs[number];
     this.#handlers[number]!(client);
+  }
+
+  #runUnlisted(client: ClientSession): void {
+    const { reader } = client;
+    const isCall = this.#serviceCommands.has(client);
+    if (isQueuing(client) && (isCall || this.#vnodeCommands.has(client))) queueCommand(client, this.#limits);
+    else if (isCall) this.#serviceCommands.run(client);
+    // A command named POST or Host: is probably an HTTP request from a browser. As in Redis, close the
+    // connection, so that a web page cannot run commands by putting them in the request.
+    else if (httpWords.find(reader.buffer, reader.starts[0]!, reader.ends[0]!) !== unknownWord)
+      client.isEnding = true;
+    else if (!this.#vnodeCommands.run(client) && !runMultiCommand(client, this.#limits))
+      refuseAndAbort(client, unknownCommandText(reader));
   }
 
   /** Returns the error reply if the client may not run this command now. */

@@ -6,8 +6,10 @@
  * Flushing writes a tombstone for each key. After an OK reply, every key that existed at the start is gone,
  * even if some replicas were down. Keys written during the flush may be gone too.
  */
+
 import { rangeOf } from '../byte-range.js';
 import { notIntegerText, type Requests, readInteger } from '../coordinator/index.js';
+import { failureText } from '../coordinator/request-failure.js';
 import type { CoverageConsumer, CoverageLimits, CoverageReads, PageEntry } from '../coverage/index.js';
 import type { Environment } from '../environment.js';
 import { type CommandReader, ReplyWriter } from '../protocol/index.js';
@@ -16,7 +18,7 @@ import type { ClientSession, WriteReply } from './client-session.js';
 import { argument, argumentBytes, syntaxErrorText } from './command-arguments.js';
 import type { CommandHandlers } from './command-specs.js';
 import type { KeyTracking } from './key-tracking.js';
-import { failureText, replyForm } from './reply-format.js';
+import { replyForm } from './reply-format.js';
 
 export interface KeySpaceCommandsOptions {
   readonly coverage: { readonly reads: CoverageReads; readonly limits: CoverageLimits };

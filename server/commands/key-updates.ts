@@ -11,6 +11,7 @@ import {
   type UpdateOutcome,
   updateOf,
 } from '../coordinator/index.js';
+import { failureText } from '../coordinator/request-failure.js';
 import type { NodeLimits } from '../node-options.js';
 import type { ReplyWriter } from '../protocol/index.js';
 import { copyOfRange } from '../storage/record.js';
@@ -18,7 +19,6 @@ import { type ClientSession, refuse, type WriteReply } from './client-session.js
 import { checkKey, checkValue } from './command-arguments.js';
 import type { KeyTracking } from './key-tracking.js';
 import { PendingUpdates } from './pending-updates.js';
-import { failureText } from './reply-format.js';
 
 export interface KeyUpdatesOptions {
   requests: Requests<ClientSession>;

@@ -3,10 +3,12 @@
  * carries a *form*, a number that selects the reply format, so the same get serves GET, EXISTS, RKV.GET and
  * RKV.PING. This file also formats errors, whose first word is a machine-readable code.
  */
-import type { FailureCode, QuorumOutcome, QuorumResult, RequestOutcome } from '../coordinator/index.js';
+
+import type { QuorumOutcome, QuorumResult, RequestOutcome } from '../coordinator/index.js';
+import { failureText } from '../coordinator/request-failure.js';
 import type { MemberRegistry } from '../peers/member-registry.js';
 import type { ReplyWriter } from '../protocol/index.js';
-import { partitionName, positionOf, ringSizeOf } from '../ring/index.js';
+import { partitionNameOf } from '../ring/index.js';
 import { formatVersion, neverExpires } from '../storage/index.js';
 
 export const replyForm = {
@@ -76,7 +78,7 @@ export interface VnodeNames {
 export function vnodeNames(registry: MemberRegistry): VnodeNames {
   return {
     nodeName: (member) => registry.nameOf(member),
-    partitionName: (partition) => partitionName(positionOf(partition), ringSizeOf(partition)),
+    partitionName: partitionNameOf,
   };
 }
 
@@ -170,23 +172,6 @@ export function writeRange(
   const end = Math.min(Math.max(to < 0 ? length + to : to, 0), length - 1);
   const isEmpty = start > end || (from < 0 && to < 0 && from > to);
   writer.bulk(value, isEmpty ? 0 : valueStart + start, isEmpty ? 0 : valueStart + end + 1);
-}
-
-/**
- * Formats a failed request's error. UNCERTAIN is the only code that means that the write may have taken
- * effect.
- */
-export function failureText({ code, message }: { code: FailureCode; message: string }): string {
-  switch (code) {
-    case 'busy':
-      return `BUSY ${message}`;
-    case 'unavailable':
-      return `UNAVAILABLE ${message}`;
-    case 'uncertain':
-      return `UNCERTAIN ${message}`;
-    case 'storage-full':
-      return `OOM ${message}`;
-  }
 }
 
 /**

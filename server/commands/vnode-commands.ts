@@ -15,7 +15,7 @@ import {
   type VnodeCommands,
   writeCallReply,
 } from '../vnode/index.js';
-import { notLoggedInText, notPermittedText, right } from './access.js';
+import { accessRefusalOf } from './access.js';
 import { type ClientSession, refuse } from './client-session.js';
 import { argument, argumentBytes, wrongArityText } from './command-arguments.js';
 import { type CommandSpec, commandSpecs } from './command-specs.js';
@@ -96,10 +96,8 @@ export class VnodeCommandRunner {
     const [fewest, most] = typeof counts === 'number' ? [counts, counts] : counts;
     const given = reader.count - 2;
     if (given < fewest || given > most) return wrongArityText(nameIn(reader));
-    if ((rights & right.known) === 0) return notLoggedInText;
-    // A write's reply may reveal the value, so it also needs read permission.
-    const needed = isReadOnly ? right.read : right.read | right.write;
-    if ((rights & needed) !== needed) return notPermittedText(nameIn(reader));
+    const refusal = accessRefusalOf(rights, { name: nameIn(reader), isReadOnly });
+    if (refusal !== undefined) return refusal;
     const sizeBytes = argumentsBytes(reader);
     if (sizeBytes > callBytesMax)
       return `ERR arguments of ${sizeBytes} bytes are too large: the limit is ${callBytesMax} in total`;

@@ -106,6 +106,16 @@ export class Handover {
     return this.#isComplete;
   }
 
+  /** The current view, once its handover `isComplete`. */
+  get completeView(): number | undefined {
+    return this.#isComplete ? this.#view : undefined;
+  }
+
+  /** Whether a member has announced its shutdown and has not come back. */
+  hasStopped(member: number): boolean {
+    return this.#stopped.has(member);
+  }
+
   /**
    * Whether a read quorum sees every acknowledged write. That is in doubt until the members share one view and
    * have handed off what the change left behind, so reads must search all members (key-search.ts).

@@ -18,6 +18,7 @@ export {
   type Quorum,
   type QuorumOutcome,
   type QuorumParameters,
+  type QuorumReason,
   type QuorumResult,
   quorumDefault,
   quorumProblem,
@@ -25,7 +26,6 @@ export {
 } from './quorum.js';
 export { readRepairLimitsDefault } from './read-repair.js';
 export { majority, type ReplicaMessages, type Vote } from './replica-round.js';
-export type { FailureCode } from './request-failure.js';
 export {
   immediateTicket,
   type ReplyReceiver,

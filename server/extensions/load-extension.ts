@@ -1,4 +1,4 @@
-/** Loads the TypeScript or JavaScript modules that users pass with `--storage` and `--vnode`. */
+/** Loads the TypeScript or JavaScript modules that users pass with `--storage`, `--vnode` and `--service`. */
 
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -7,7 +7,9 @@ import { ExitCode } from '../../platform/exit-codes.js';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { loadUserModule } from '../../platform/user-modules/load-user-module.js';
 import { definiteError } from '../server-error.js';
+import type { Service, ServiceDefinition } from '../services/service.js';
 import type { VnodeCommands } from '../vnode/index.js';
+import { checkedService } from './service-definition.js';
 import { checkedStorage, type StorageDefinition } from './storage-definition.js';
 import { checkedVnode, type VnodeDefinition } from './vnode-definition.js';
 
@@ -20,6 +22,18 @@ export async function loadStorage(file: string): Promise<StorageDefinition> {
 export async function vnodeCommandsOf(vnode: VnodeDefinition | string): Promise<VnodeCommands> {
   if (typeof vnode === 'string') return checkedVnode(await load(vnode, 'vnode'), vnode);
   return checkedVnode(vnode, 'The option "vnode"');
+}
+
+/** Like `vnodeCommandsOf`, but for services. A module may export one service or an array of them. */
+export async function servicesOf(given: readonly (ServiceDefinition | string)[]): Promise<Service[]> {
+  const services: Service[] = [];
+  for (const one of given) {
+    const exported = typeof one === 'string' ? await load(one, 'service') : one;
+    const source = typeof one === 'string' ? one : 'The option "services"';
+    for (const definition of Array.isArray(exported) && exported.length > 0 ? exported : [exported])
+      services.push(checkedService(definition, source));
+  }
+  return services;
 }
 
 /**

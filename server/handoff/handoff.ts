@@ -14,7 +14,7 @@
 import { AntiEntropy } from '../anti-entropy/anti-entropy.js';
 import type { TreeExchangeReport } from '../anti-entropy/index.js';
 import { RepairSource } from '../anti-entropy/replica-sync.js';
-import type { NodeName } from '../ring/index.js';
+import { type NodeName, partitionName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
 import type { RecordView } from '../storage/index.js';
 import { TombstoneGc } from '../tombstone-gc/tombstone-gc.js';
@@ -23,7 +23,7 @@ import type { OutgoingTransfer } from '../transfer/outgoing-transfer.js';
 import { TransferManager, type TransferTask } from '../transfer/transfer-manager.js';
 import type { TransferMessage } from '../transfer/transfer-message.js';
 import { type HandoffLog, HandoffReport } from '../transfer/transfer-report.js';
-import { type HandoffLimits, handoffLimitsDefault } from '../transfer/transfer-throttle.js';
+import { type HandoffLimits, handoffLimitsDefault, TransferThrottle } from '../transfer/transfer-throttle.js';
 import type { VnodeTable } from '../vnode/index.js';
 import { FallbackSource } from './hinted-handoff.js';
 import { OwnershipHandoff } from './ownership-handoff.js';
@@ -80,6 +80,8 @@ export interface HandoffOptions {
   isBusy?(): boolean;
   /** Returns the CPU time that the node recently got, as a fraction (0 to 1) of the time that it needed. */
   cpuShare?(): number;
+  /** Whether others that share the throttle have an urgent transfer. */
+  hasUrgentTransfers?(): boolean;
   /** Whether transfers must wait because this node is still copying records between its vnodes. */
   isPaused?(): boolean;
   /** During a resize, sends a record to its owner in the future ring. The message may be lost. */
@@ -98,6 +100,8 @@ export interface HandoffOptions {
 const followEveryMs = 10;
 
 export class Handoff {
+  /** The transfers of services share this throttle. */
+  readonly throttle: TransferThrottle;
   readonly #options: HandoffOptions;
   readonly #transfers: TransferManager;
   readonly #retries: RetrySchedule;
@@ -118,9 +122,14 @@ export class Handoff {
   constructor(options: HandoffOptions) {
     this.#options = options;
     this.#ring = options.ring;
-    this.#report = new HandoffReport(options.ring.ringSize, options.nowMs, options.log);
+    this.#report = new HandoffReport(
+      (position) => partitionName(position, this.ringSize),
+      options.nowMs,
+      options.log,
+    );
     this.#limits = { ...handoffLimitsDefault, ...options.limits };
     this.#retries = new RetrySchedule(this.#limits, options.random);
+    this.throttle = this.#createThrottle();
     const { self, clusterId, incarnation, dataId, nowMs, checksum, send, vnodes } = options;
     this.#owned = new OwnedPartitions(self, options.ring, clusterId);
     const receiver = new TransferAcceptor({ owned: this.#owned, ...options, resize: () => this.#resize });
@@ -131,8 +140,7 @@ export class Handoff {
       dataId,
       limits: this.#limits,
       nowMs,
-      isBusy: () => options.isBusy?.() === true,
-      cpuShare: () => options.cpuShare?.() ?? 1,
+      throttle: () => this.throttle,
       checksum,
       send,
       receiver,
@@ -168,6 +176,17 @@ export class Handoff {
       isRefilling: (position) => this.#antiEntropy.repair.isRefilling(position),
     });
     this.#antiEntropy.repair.begin(this.#owned.update().filter(options.lacks), true);
+  }
+
+  #createThrottle(): TransferThrottle {
+    const { nowMs, isBusy, cpuShare, hasUrgentTransfers } = this.#options;
+    return new TransferThrottle({
+      nowMs,
+      isBusy: () => isBusy?.() === true,
+      cpuShare: () => cpuShare?.() ?? 1,
+      limits: () => this.#limits,
+      isUrgent: () => this.#transfers.isUrgent || hasUrgentTransfers?.() === true,
+    });
   }
 
   get ringSize(): number {

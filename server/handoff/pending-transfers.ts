@@ -118,6 +118,8 @@ export class RetrySchedule {
 }
 
 export interface TransferStatus {
+  /** Set if the transfer carries a service's keys instead of the store's. */
+  readonly service?: string;
   readonly kind: TransferKind;
   readonly position: number;
   readonly from: NodeName;

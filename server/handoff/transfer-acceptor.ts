@@ -31,6 +31,7 @@ export class TransferAcceptor implements TransferReceiver {
 
   refusal(from: NodeName, position: number, begin: TransferBegin): Refusal | undefined {
     const { self, ring, resize } = this.#options;
+    if (from === self) return { code: 'wrong-target', why: 'a node cannot send to itself' };
     const owner = ring.ownerOf(position);
     if (begin.kind === 'resize' && owner === from && resize().isOf(begin.since)) return undefined;
     // The owner accepts the transfer, even if the sender has an older ring in which the sender is the owner.

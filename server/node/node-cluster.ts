@@ -10,7 +10,7 @@ import { sharedSettingsOf } from '../admin/shared-settings.js';
 import { TransferVerbs } from '../admin/transfer-verbs.js';
 import type { Handover } from '../coordinator/index.js';
 import type { Environment, JoinPlace } from '../environment.js';
-import type { Handoff } from '../handoff/index.js';
+import type { Handoff, TransferStatus } from '../handoff/index.js';
 import {
   type ClusterState,
   isAlone,
@@ -38,6 +38,7 @@ import {
   messageKind,
 } from '../protocol/index.js';
 import { encodeRing, type NodeName } from '../ring/index.js';
+import type { NodeServices } from '../services/node-services.js';
 import { CatchUp } from './catch-up.js';
 import { ClusterMembership, type ClusterSaver } from './cluster-membership.js';
 import { MemberSettings } from './member-settings.js';
@@ -54,10 +55,11 @@ interface NodeClusterOptions {
   onDown(member: number): void;
   /** Called when the served ring or any other part of the cluster state has changed. */
   onChange(): void;
-  /** Whether no request is pending. This and the next two are only called once the node is constructed. */
+  /** Whether no request is pending. This and the next three are only called once the node is constructed. */
   isIdle(): boolean;
   handoff(): Handoff;
   handover(): Handover;
+  services(): NodeServices;
 }
 
 export class NodeCluster {
@@ -71,6 +73,8 @@ export class NodeCluster {
   readonly #peerRequests: PeerRequests;
   readonly #catchUp: CatchUp;
   readonly #settings: MemberSettings;
+  /** The positions whose records have arrived and that are not reported yet, each with its `#movesSince`. */
+  readonly #arrived = new Map<number, number | undefined>();
   /** When this node last served clients before it began to exit. */
   #servedMs = 0;
   #isRejoining = false;
@@ -84,7 +88,7 @@ export class NodeCluster {
     this.served = new ServedRing({ self: name, state, quorum, registry: this.registry });
     this.links = this.#createLinks();
     const { environment } = options;
-    const own = sharedSettingsOf(options.node, environment.vnodeCommands);
+    const own = sharedSettingsOf(options.node, environment);
     this.#settings = new MemberSettings({ own, links: this.links, registry: this.registry, environment });
     this.#membership = this.#createMembership();
     this.#peerRequests = this.#createPeerRequests();
@@ -171,7 +175,7 @@ export class NodeCluster {
   }
 
   #createAdmin(): AdminService {
-    const { node, limits, environment, saver, handoff } = this.#options;
+    const { node, limits, environment, saver, handoff, services } = this.#options;
     const request: SendRequest = (name, text, done) =>
       this.#peerRequests.send(this.registry.numberOf(name), text, done);
     const common = {
@@ -196,13 +200,16 @@ export class NodeCluster {
       join: (place, done) => this.join(place, done),
       transfers: new TransferVerbs({
         ...common,
-        transfers: () => handoff().transfers(),
+        transfers: () => this.transfers(),
         limits: () => handoff().limits,
         setLimits: (changed) => handoff().setLimits(changed),
       }),
       repairs: new RepairVerbs({
         ...common,
-        repair: (positions) => handoff().repair(positions),
+        repair: (positions) => {
+          handoff().repair(positions);
+          services().repair(positions);
+        },
         verify: () => handoff().verify(),
         treeExchangeReport: () => handoff().treeExchangeReport,
       }),
@@ -247,9 +254,9 @@ export class NodeCluster {
 
   /** Whether other members have this node's records and roles. The served ring lags while a state is applied. */
   get #hasHandedAllOver(): boolean {
-    const { handoff, handover } = this.#options;
+    const { handoff, handover, services } = this.#options;
     const isCurrent = this.served.ring.epoch === ringEpoch(this.state.decision);
-    return isCurrent && handoff().isDrained && handover().isComplete;
+    return isCurrent && handoff().isDrained && services().isDrained && handover().isComplete;
   }
 
   /** A client that does not read its replies can keep a scan open forever, so the wait has a limit. */
@@ -295,9 +302,40 @@ export class NodeCluster {
     this.#membership.apply(next);
   }
 
-  /** See ClusterMembership.handedOver. */
+  /** Called when the store's records of a partition have reached its next owners. */
   handedOver(position: number): void {
-    this.#membership.handedOver(position);
+    this.#arrived.set(position, this.#movesSince(position));
+    this.#reportArrived();
+  }
+
+  /** A partition only changes owner once the keys of all services have arrived too. */
+  #reportArrived(): void {
+    for (const [position, since] of this.#arrived) {
+      const isCurrent = since === this.#movesSince(position);
+      if (isCurrent && !this.#options.services().hasArrived(position)) continue;
+      this.#arrived.delete(position);
+      if (isCurrent) this.#membership.handedOver(position);
+    }
+  }
+
+  /** Returns the epoch at which a position's pending move was decided. */
+  #movesSince(position: number): number | undefined {
+    const { resize, transitions } = this.state.decision;
+    return (resize ?? transitions.find((transition) => transition.position === position))?.since;
+  }
+
+  /** Returns this node's incoming and outgoing transfers, both running and queued. */
+  transfers(): TransferStatus[] {
+    const { handoff, services } = this.#options;
+    return [...handoff().transfers(), ...services().transfers()];
+  }
+
+  /** The numbers of the ring's members, except those that are marked as down. */
+  get members(): number[] {
+    const names = this.served.ring.members.filter(
+      (name) => name === this.name || this.state.members.get(name)?.status !== 'down',
+    );
+    return names.map((name) => this.registry.numberOf(name));
   }
 
   /**
@@ -383,6 +421,7 @@ export class NodeCluster {
     if (this.served.isReturning && this.#isRefilled) this.served.returned();
     this.served.isExiting = mayExit(this.state, this.name) && this.#hasHandedAllOver;
     if (!this.served.isExiting) this.#servedMs = nowMs;
+    this.#reportArrived();
     this.#membership.tick(nowMs);
     this.admin.tick();
     this.#peerRequests.tick(nowMs);

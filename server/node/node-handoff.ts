@@ -44,6 +44,8 @@ export interface NodeHandoffOptions {
   repairKey(key: Buffer): void;
   /** Whether the node is busy with client requests, which take priority over transfers. */
   isBusy(): boolean;
+  /** Whether a service has an urgent transfer. */
+  hasUrgentTransfers(): boolean;
   /** Whether transfers must wait because additional replicas are still being created. */
   isPaused(): boolean;
   /** Whether vnodes of another ring size still hold records. */
@@ -104,6 +106,7 @@ export function nodeHandoff(options: NodeHandoffOptions): Handoff {
     sync: (done) => (environment.store === undefined ? done() : environment.store.sync(done)),
     handedOver,
     isBusy: options.isBusy,
+    hasUrgentTransfers: options.hasUrgentTransfers,
     cpuShare: () => environment.cpuShare?.() ?? 1,
     isPaused: options.isPaused,
     hasRetiredVnodes: options.hasRetiredVnodes,

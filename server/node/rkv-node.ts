@@ -30,6 +30,7 @@ import { nodeIdOf, selfNumber } from '../peers/member-registry.js';
 import type { IncomingLink, IncomingPort, Peer } from '../peers/peer.js';
 import { type LinkMessage, messageKind } from '../protocol/index.js';
 import type { NodeName, Ring } from '../ring/index.js';
+import { NodeServices } from '../services/node-services.js';
 import { emptyRecordView, getIntact, HybridClock, neverExpires } from '../storage/index.js';
 import { NodeVnodes, type Vnode, type VnodeCommands } from '../vnode/index.js';
 import { ClusterSaver } from './cluster-membership.js';
@@ -55,6 +56,7 @@ export class RkvNode implements NodeView {
   readonly #cluster: NodeCluster;
   readonly #records: NodeRecords;
   readonly #roles: NodeHandover;
+  readonly #services: NodeServices;
   readonly #replicas: ReplicaService;
   readonly #requests: Requests<ClientSession>;
   readonly #coverage: NodeCoverage;
@@ -91,10 +93,12 @@ export class RkvNode implements NodeView {
       records: this.#records,
       gate: this.#vnodes.gate,
     });
+    this.#services = this.#createServices();
     this.#replicas = this.#createReplicas();
     this.#requests = this.#createRequests();
     this.#coverage = this.#createCoverage();
     this.#clients = this.#createClients();
+    this.#services.ringChanged();
     this.#readClock();
   }
 
@@ -144,17 +148,20 @@ export class RkvNode implements NodeView {
         this.#roles.memberUp(member);
         this.#requests.memberUp(member);
         this.#records.memberUp(nameOf(member));
+        this.#services.memberUp(member);
       },
       onDown: (member) => {
         this.#roles.handover.update();
         this.#requests.memberDown(member);
         this.#coverage.memberDown(member);
         this.#records.handoff.memberDown(nameOf(member));
+        this.#services.memberDown(member);
       },
       onChange: () => this.#clusterChanged(),
-      isIdle: () => this.#requests.isIdle && this.#coverage.reads.count === 0,
+      isIdle: () => this.#requests.isIdle && this.#coverage.reads.count === 0 && this.#services.isIdle,
       handoff: () => this.#records.handoff,
       handover: () => this.#roles.handover,
+      services: () => this.#services,
     });
   }
 
@@ -175,9 +182,31 @@ export class RkvNode implements NodeView {
       requestTimeoutMs: this.#limits.requestTimeoutMs,
       handedOver: (position) => this.#cluster.handedOver(position),
       isBusy: () => this.#load.isBusy,
+      hasUrgentTransfers: () => this.#services.isUrgent,
       repairKey: (key) => this.#requests.repair(rangeOf(key)),
       copies: Math.min(copies, this.quorum.n),
       onCopiesMade: () => this.#saver.save(this.clusterState, this.#records.copies),
+    });
+  }
+
+  #createServices(): NodeServices {
+    const { served, registry, links } = this.#cluster;
+    const { router, handover } = this.#roles;
+    const { name, incarnation, quorum } = this.#options;
+    return new NodeServices({
+      name,
+      incarnation,
+      environment: this.#environment,
+      limits: this.#limits,
+      quorum,
+      isStrict: this.#consistency !== 'sloppy',
+      served,
+      registry,
+      links,
+      router,
+      handover,
+      members: () => this.#cluster.members,
+      storeHandoff: () => this.#records.handoff,
     });
   }
 
@@ -266,6 +295,8 @@ export class RkvNode implements NodeView {
       },
       wallMs: () => this.#wallMs,
       vnodeCommands: this.#vnodeCommands,
+      services: this.#services,
+      isDraining: () => this.#clients.isDraining,
       isAlone: () => isAlone(this.clusterState),
       expiresMsOf: (key) => this.#expiresMsOf(key),
       reloadUsers: (done) => this.reloadUsers(done),
@@ -309,7 +340,9 @@ export class RkvNode implements NodeView {
     if (this.#disk.isFull) return 'the disk is full';
     const { isSure, isRefilling } = this.#records.handoff;
     if (!isSure) return 'the node may have lost data';
-    return isRefilling ? 'the node is restoring its data from the other members' : undefined;
+    return isRefilling
+      ? 'the node is restoring its data from the other members'
+      : this.#services.unreadyBecause;
   }
 
   /** Whether this node is serving, is linked to all other members, and is not missing any records. */
@@ -412,6 +445,7 @@ export class RkvNode implements NodeView {
     this.#saver.tick(nowMs);
     this.#records.tick(nowMs);
     this.#roles.handover.tick();
+    this.#services.tick(nowMs);
   }
 
   /** Sends the output of recent events. The node schedules this with `requestFlush`. */
@@ -419,6 +453,7 @@ export class RkvNode implements NodeView {
     this.#readClock();
     this.#coverage.work();
     this.#disk.flush();
+    this.#services.flush();
     this.#clients.flush();
     this.#records.handoff.flush();
     this.#cluster.links.flush();
@@ -441,13 +476,18 @@ export class RkvNode implements NodeView {
   handOver(): boolean {
     const { handover } = this.#roles;
     handover.stop();
-    return handover.isComplete && this.#requests.endUpdates();
+    return this.#services.handOver() && handover.isComplete && this.#requests.endUpdates();
   }
 
   /** Closes all connections. */
   close(): void {
     this.#cluster.links.close();
     this.#clients.close();
+  }
+
+  /** Saves the keys of the services and stops their vnodes, after `close`. Returns what went wrong. */
+  closeServices(): unknown[] {
+    return this.#services.close();
   }
 
   joinOfferText(): string {
@@ -473,11 +513,11 @@ export class RkvNode implements NodeView {
 
   /** Returns this node's incoming and outgoing transfers, both running and queued. */
   transfers(): TransferStatus[] {
-    return this.#records.handoff.transfers();
+    return this.#cluster.transfers();
   }
 
   counters(): readonly (readonly [string, string | number])[] {
-    const parts = [this.#requests, this.#clients, this.#disk, this.#records];
+    const parts = [this.#requests, this.#clients, this.#disk, this.#records, this.#services];
     return nodeCounters(parts, this.#vnodes.running(), this.#replicas.skewedPuts);
   }
 
@@ -489,6 +529,10 @@ export class RkvNode implements NodeView {
     if (message.kind === messageKind.scan || message.kind === messageKind.scanReply)
       return this.#coverage.onMessage(member, message);
     this.#load.events++;
+    if (message.kind === messageKind.service) {
+      const { bytes, start, end } = message.key;
+      return this.#services.onMessage(member, bytes.subarray(start, end));
+    }
     return (
       this.#requests.updateForwarder.onMessage(member, message) || this.#replicas.onMessage(member, message)
     );
@@ -497,6 +541,7 @@ export class RkvNode implements NodeView {
   /** New requests use the new ring, and in-flight requests finish on the old one. */
   #clusterChanged(): void {
     this.#clients.clusterChanged();
+    this.#services.ringChanged();
     const { clusterId, decision } = this.clusterState;
     this.#records.wantCopies(this.quorum.n);
     this.#saver.save(this.clusterState, this.#records.copies);

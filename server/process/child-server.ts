@@ -22,6 +22,8 @@ export const processOptionsSchema = z.strictObject({
   data: z.custom<DataOptions>((value) => typeof value === 'object' && value !== null).optional(),
   /** Path of the module with custom commands. */
   vnode: z.string().optional(),
+  /** Paths of the modules with services. */
+  services: z.array(z.string()).readonly().optional(),
 });
 export type ProcessOptions = z.infer<typeof processOptionsSchema>;
 
@@ -234,8 +236,9 @@ export function exitText({ code, signal }: Pick<ChildExit, 'code' | 'signal'>): 
  * Returns the child's environment variables. Loading `NODE_EXTRA_CA_CERTS` slows down Node.js startup, so the
  * variable is kept only if the server loads a custom module, which might use TLS.
  */
-function environmentOf({ data, vnode }: ProcessOptions): NodeJS.ProcessEnv {
+function environmentOf({ data, vnode, services = [] }: ProcessOptions): NodeJS.ProcessEnv {
   const { NODE_OPTIONS: _, ...environment } = process.env;
-  if (data?.storage === undefined && vnode === undefined) delete environment.NODE_EXTRA_CA_CERTS;
+  if (data?.storage === undefined && vnode === undefined && services.length === 0)
+    delete environment.NODE_EXTRA_CA_CERTS;
   return environment;
 }

@@ -55,6 +55,8 @@ export interface LocalClusterOptions {
   readonly data?: DataOptions | undefined;
   /** Path of a module with custom commands. */
   readonly vnode?: string | undefined;
+  /** Paths of modules with services. */
+  readonly services?: readonly string[] | undefined;
   /** Accepts MULTI and EXEC, and runs their commands in order, but not atomically. */
   readonly nonAtomicMulti?: boolean | undefined;
   /** How long to wait for all servers to become ready. */
@@ -130,6 +132,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
     );
   checkIsFile('data.storage', options.data?.storage);
   checkIsFile('vnode', options.vnode);
+  for (const service of options.services ?? []) checkIsFile('services', service);
   const cluster = new RunningLocalCluster(options, quorum);
   try {
     await cluster.form();
@@ -274,7 +277,7 @@ class RunningLocalCluster implements LocalCluster {
   }
 
   #startChild(index: number): ChildServer {
-    const { basePort = 0, data, vnode, onLog, ownHosts = false } = this.#options;
+    const { basePort = 0, data, vnode, services, onLog, ownHosts = false } = this.#options;
     const bound = this.members[index];
     const isNumbered = basePort !== 0 && index < this.#options.nodes;
     const clientPort = bound?.clientPort ?? (isNumbered ? basePort + index : 0);
@@ -288,6 +291,7 @@ class RunningLocalCluster implements LocalCluster {
         clientPort,
         linkPort,
         vnode,
+        services,
         data: data?.directory === undefined ? data : { ...data, directory: join(data.directory, folder) },
       },
       this.#secret,

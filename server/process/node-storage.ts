@@ -9,7 +9,7 @@ import { DefinedStorage, storageUid } from '../extensions/defined-storage.js';
 import { loadStorage } from '../extensions/load-extension.js';
 import { checkedStorage, type StorageDefinition } from '../extensions/storage-definition.js';
 import { clockReservation } from '../node/index.js';
-import { partitionName, positionOf, ringSizeOf } from '../ring/index.js';
+import { partitionNameOf } from '../ring/index.js';
 import { definiteError, ServerError } from '../server-error.js';
 import { MemoryStorage, type NodeStore, StorageError, type StorageFactory } from '../storage/index.js';
 import { type Durability, type DurableStore, openDurableStore } from '../storage/lmdb/index.js';
@@ -158,7 +158,7 @@ async function openDurable(
       log({
         level: 'warn',
         event: 'corrupt-record',
-        partition: partitionName(positionOf(partition), ringSizeOf(partition)),
+        partition: partitionNameOf(partition),
       }),
     onFullChanged: (isFull) =>
       log(

@@ -5,13 +5,16 @@ import { crc32 } from 'node:zlib';
 import type { Access, Environment, LogEvent, SavedCluster } from '../environment.js';
 import type { MemberAddress } from '../membership/index.js';
 import type { ClusterSecret } from '../security/cluster-secret.js';
-import type { VnodeCommands } from '../vnode/index.js';
 import { offerProof } from './join-at-start.js';
 import type { NodeStorage } from './node-storage.js';
+import { ServiceFiles } from './service-disk.js';
+
+/** The user's code that a node runs, besides a storage engine. */
+export type Extensions = Pick<Environment, 'vnodeCommands' | 'services'>;
 
 interface RealEnvironmentOptions {
   storage: NodeStorage;
-  vnodeCommands: VnodeCommands | undefined;
+  extensions: Extensions;
   access: Access | undefined;
   connectLink(member: number, address: MemberAddress): void;
   fetchJoinOffer: Environment['fetchJoinOffer'];
@@ -28,7 +31,7 @@ interface RealEnvironmentOptions {
 
 export function realEnvironment({
   storage,
-  vnodeCommands,
+  extensions,
   access,
   connectLink,
   fetchJoinOffer,
@@ -43,6 +46,7 @@ export function realEnvironment({
 }: RealEnvironmentOptions): Environment {
   let flushIsDue = false;
   const cpuShare = new CpuShare();
+  const { directory } = storage;
   return {
     nowMs: () => performance.now(),
     wallMs: () => Date.now(),
@@ -50,7 +54,8 @@ export function realEnvironment({
     checksum: (bytes) => crc32(bytes),
     createStorage: storage.createStorage,
     ...(storage.store !== undefined && { store: storage.store }),
-    vnodeCommands,
+    ...extensions,
+    serviceDisk: directory === undefined ? undefined : (service) => new ServiceFiles(directory, service),
     ...(access !== undefined && { access }),
     connectLink,
     fetchJoinOffer,

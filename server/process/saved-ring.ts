@@ -127,7 +127,7 @@ function ringDirectory(dataDirectory: string): RingDisk {
   };
 }
 
-function syncFolder(folder: string): void {
+export function syncFolder(folder: string): void {
   const handle = openSync(folder, 'r');
   try {
     fsyncSync(handle);

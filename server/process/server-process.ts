@@ -21,7 +21,7 @@ import { type ClusterOptions, type RunningServer, startServer } from './start-se
 const signalledDrainMs = 500;
 
 async function main(options: ProcessOptions): Promise<void> {
-  endOnErrorsOf([options.data?.storage, options.vnode]);
+  endOnErrorsOf([options.data?.storage, options.vnode, ...(options.services ?? [])]);
   const log = logLines(options.name);
   logLibraryOutput(log);
   const server = await startServer({

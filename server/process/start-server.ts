@@ -3,14 +3,16 @@
  * starts the node once the members and their ports are known.
  */
 
+import { reasonOf } from '../../platform/rkv-error.js';
 import { sharedSettingsOf } from '../admin/shared-settings.js';
 import { type Consistency, cappedQuorum, type Quorum, quorumProblem } from '../coordinator/index.js';
 import type { Environment, JoinPlace, LogEvent, SavedCluster } from '../environment.js';
-import { vnodeCommandsOf } from '../extensions/load-extension.js';
+import { servicesOf, vnodeCommandsOf } from '../extensions/load-extension.js';
+import { checkServicesFit } from '../extensions/service-definition.js';
 import type { VnodeDefinition } from '../extensions/vnode-definition.js';
 import { addressText, type ClusterState, createFormedState, isAlone } from '../membership/index.js';
 import { freshClusterId, RkvNode } from '../node/index.js';
-import type { LinkTimes, MembershipTimes, NodeLimits } from '../node-options.js';
+import type { LinkTimes, MembershipTimes, NodeLimits, NodeOptions } from '../node-options.js';
 import { type NodeName, nodeName, ringSizeDefault } from '../ring/index.js';
 import type { ClusterSecret } from '../security/cluster-secret.js';
 import { openSecretWarnings } from '../security/private-files.js';
@@ -18,16 +20,18 @@ import { checkProtection } from '../security/protected-mode.js';
 import type { ServerTls } from '../security/server-tls.js';
 import { PasswordCheck, type User } from '../security/users.js';
 import { definiteError, ServerError } from '../server-error.js';
+import { ServiceError } from '../services/hosted-vnode.js';
+import type { ServiceDefinition } from '../services/service.js';
 import type { HandoffLimits } from '../transfer/transfer-throttle.js';
-import type { VnodeCommands } from '../vnode/index.js';
 import { ClientListener } from './client-listener.js';
 import { joinAtStart, joinOfferFetcher } from './join-at-start.js';
 import { LinkSockets } from './link-sockets.js';
 import { logLines, RateLimitedLog } from './log.js';
 import type { MetricsListener } from './metrics-listener.js';
 import { type DataOptions, type NodeStorage, openNodeStorage } from './node-storage.js';
-import { realEnvironment } from './real-environment.js';
+import { type Extensions, realEnvironment } from './real-environment.js';
 import { checkRingAge, knownCluster, withAddresses } from './saved-ring.js';
+import { savedServices } from './service-disk.js';
 import { clientsMaxDefault } from './service-limits.js';
 import { listen } from './sockets.js';
 
@@ -92,6 +96,8 @@ export interface ServerOptions {
   readonly data?: DataOptions | undefined;
   /** Custom commands, or the path of a module that exports them. They must be the same on all members. */
   readonly vnode?: VnodeDefinition | string | undefined;
+  /** Services, or the paths of modules that export them. They must be the same on all members. */
+  readonly services?: readonly (ServiceDefinition | string)[] | undefined;
   /** HTTP port for metrics and health checks, or 0 for any free port. Off by default. */
   readonly metricsPort?: number | undefined;
   /**
@@ -158,7 +164,8 @@ export interface RunningServer {
   drain(timeoutMs?: number): Promise<void>;
   /**
    * Closes all connections, releases the ports and makes all records durable. After `drain`, it first finishes
-   * what other members have sent to this server, and waits until they no longer use it.
+   * what other members have sent to this server, and waits until they no longer use it. Rejects with a
+   * ServerError if the keys of a service could not be saved.
    */
   stop(): Promise<void>;
 }
@@ -185,7 +192,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   });
   const log = options.log ?? logLines(name);
   for (const event of await openSecretWarnings(options.secretFiles ?? [])) log(event);
-  const vnodeCommands = options.vnode === undefined ? undefined : await vnodeCommandsOf(options.vnode);
+  const extensions = await extensionsOf(options);
   const storage = await openNodeStorage(name, options.data, log);
   let node: RkvNode | undefined;
   let ticker: NodeJS.Timeout | undefined;
@@ -196,11 +203,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     isStopped = true;
     if (isDrained && node !== undefined) await handOver(node, log);
     clearInterval(ticker);
-    listeners.metrics?.close();
-    node?.close();
-    listeners.clients.close();
-    listeners.links.close();
-    await storage.close(node?.latestVersionMs);
+    await close(node, listeners, storage);
   };
   const ports = await openPorts(listeners, options).catch(async (error: unknown) => {
     await stop();
@@ -210,7 +213,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     ...ports,
     failed: storage.failed,
     begin: async (cluster) => {
-      const created = await createNode({ name, options, cluster, storage, vnodeCommands, listeners, log });
+      const created = await createNode({ name, options, cluster, storage, extensions, listeners, log });
       node = created.node;
       node.tick();
       ticker = setInterval(() => node?.tick(), tickMs);
@@ -242,6 +245,24 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     },
     stop,
   };
+}
+
+async function extensionsOf({ vnode, services = [] }: ServerOptions): Promise<Extensions> {
+  const vnodeCommands = vnode === undefined ? undefined : await vnodeCommandsOf(vnode);
+  return { vnodeCommands, services: await servicesOf(services) };
+}
+
+async function close(node: RkvNode | undefined, listeners: Listeners, storage: NodeStorage): Promise<void> {
+  listeners.metrics?.close();
+  node?.close();
+  listeners.clients.close();
+  listeners.links.close();
+  const failures = node?.closeServices() ?? [];
+  await storage.close(node?.latestVersionMs);
+  const lines = failures.map(
+    (error) => `Some of a service's state may not have been saved: ${reasonOf(error)}.`,
+  );
+  if (lines.length > 0) throw new ServerError('bad-data', lines.join('\n'), { cause: failures[0] });
 }
 
 interface Listeners {
@@ -288,7 +309,7 @@ interface NodeParts {
   readonly options: ServerOptions;
   readonly cluster: ClusterOptions;
   readonly storage: NodeStorage;
-  readonly vnodeCommands: VnodeCommands | undefined;
+  readonly extensions: Extensions;
   readonly listeners: Listeners;
   log(event: LogEvent): void;
 }
@@ -300,11 +321,12 @@ interface CreatedNode {
 }
 
 async function createNode(parts: NodeParts): Promise<CreatedNode> {
-  const { name, options, cluster, storage, vnodeCommands, listeners, log } = parts;
+  const { name, options, cluster, storage, extensions, listeners, log } = parts;
   const { tls, clusterSecret, users, readUsers } = options;
   const problem = quorumProblem(cluster.quorum);
   if (problem !== undefined) throw definiteError('bad-quorum', problem);
   checkListed(name, cluster.members);
+  checkServices(parts);
   const fetchJoinOffer = joinOfferFetcher({
     secret: clusterSecret,
     tls: tls && { ca: tls.ca, cert: tls.cert, key: tls.key },
@@ -315,7 +337,7 @@ async function createNode(parts: NodeParts): Promise<CreatedNode> {
   let node: RkvNode | undefined;
   const environment = realEnvironment({
     storage,
-    vnodeCommands,
+    extensions,
     access: users && new PasswordCheck(users, { read: readUsers }),
     connectLink: (member, address) => listeners.links.connect(member, address),
     fetchJoinOffer,
@@ -329,7 +351,7 @@ async function createNode(parts: NodeParts): Promise<CreatedNode> {
     log: (event) => (event.event === 'link-refused' ? refusals.log(event) : log(event)),
   });
   const { quorum, consistency, limits, handoffLimits, linkTimes, membershipTimes } = cluster;
-  node = new RkvNode(
+  node = restoredNode(
     {
       name,
       state,
@@ -345,6 +367,30 @@ async function createNode(parts: NodeParts): Promise<CreatedNode> {
     environment,
   );
   return { node, mayBeKnown: copies === undefined && isAlone(state) && cluster.isNew !== true };
+}
+
+function checkServices({ extensions, cluster, storage: { directory }, log }: NodeParts): void {
+  const { services = [], vnodeCommands } = extensions;
+  checkServicesFit(services, cluster, vnodeCommands);
+  const advice =
+    'start the node with that --service; until then its keys are kept, but not served or handed off';
+  for (const service of directory === undefined ? [] : savedServices(directory))
+    if (!services.some(({ name }) => name === service))
+      log({ level: 'warn', event: 'service-not-loaded', service, advice });
+}
+
+/** Throws a ServerError if a service cannot restore its vnodes. */
+function restoredNode(options: NodeOptions, environment: Environment): RkvNode {
+  try {
+    return new RkvNode(options, environment);
+  } catch (error) {
+    if (!(error instanceof ServiceError)) throw error;
+    throw definiteError(
+      'bad-data',
+      `The saved keys cannot be restored, because ${error.message}. Fix the service and start again.`,
+      error,
+    );
+  }
 }
 
 /**
@@ -373,7 +419,7 @@ interface FoundCluster {
  * and `join` is set, the node joins the cluster of the servers listed there.
  */
 async function findCluster(
-  { name, cluster, storage, options, vnodeCommands, log }: NodeParts,
+  { name, cluster, storage, options, extensions, log }: NodeParts,
   fetchJoinOffer: Environment['fetchJoinOffer'],
 ): Promise<FoundCluster> {
   const { clusterId, ringSize, quorum, join = [] } = cluster;
@@ -394,7 +440,7 @@ async function findCluster(
       : withAddresses(known.state, members);
   if (directory !== undefined && known !== undefined)
     checkRingAge({ directory, name, state: own, data: storage, log });
-  const settings = sharedSettingsOf(cluster, vnodeCommands);
+  const settings = sharedSettingsOf(cluster, extensions);
   const context = { own, self: name, settings, linksUseTls: options.tls?.cluster === true };
   const state =
     join.length === 0 || !isAlone(own)

@@ -192,6 +192,12 @@ export class FrameWriter {
     this.#text(messageKind.settings, noRequest, text);
   }
 
+  service(content: Buffer): void {
+    this.#header(messageKind.service, 0, 0, noRequest, 4 + content.length);
+    this.#u32(content.length);
+    this.#bytes(content, 0, content.length);
+  }
+
   /** Writes a gossip message. `digest` or `delta` may be empty. */
   gossip(digest: string, delta: string): void {
     const texts = [Buffer.from(digest), Buffer.from(delta)] as const;

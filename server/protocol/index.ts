@@ -40,6 +40,7 @@ export {
   malformed,
   messageKind,
   RangeFields,
+  servicesSince,
 } from './link-message.js';
 export { ReplyWriter } from './reply-writer.js';
 export { unknownWord, WordTable } from './word-table.js';

@@ -34,6 +34,7 @@
  *   handover     no content. Flags holds the sender's stage and state, and generation holds its view
  *                (coordinator/handover.ts).
  *   settings     length (4), the sender's settings that must agree across members, as JSON
+ *   service      length (4), a message between services (services/service-messages.ts)
  *   transfer     content length (4), content. Flags holds the kind of transfer message, slot holds the
  *                transfer's number, and generation holds the sender's incarnation
  *                (transfer/transfer-message.ts).
@@ -59,10 +60,13 @@ import {
  * 5  the oldest version that is still supported
  * 6  the hello carries the newest version and the receiver's last incarnation
  * 7  handover and settings messages, and gets with `flagSearch`
+ * 8  service messages
  */
-export const linkProtocolVersion = 7;
+export const linkProtocolVersion = 8;
 /** The first link protocol with handover and settings messages. */
 export const handoverSince = 7;
+/** The first link protocol with service messages. */
+export const servicesSince = 8;
 /**
  * The oldest link protocol that this node supports. A node that only supports older protocols is rejected, so
  * it must first be upgraded to an rkv version that supports both its protocol and this one.
@@ -87,6 +91,7 @@ export const messageKind = {
   updateReply: 20,
   handover: 21,
   settings: 22,
+  service: 23,
   scan: 32,
   scanReply: 33,
 } as const;
@@ -189,7 +194,7 @@ export class LinkMessage {
   generation = 0;
   /** Set for votePut and voteGet. */
   view = 0;
-  /** The key for put, update and get, or the content for transfer and updateReply. */
+  /** The key for put, update and get, or the content for transfer, updateReply and service. */
   readonly key: ByteRange = emptyRange();
   /** Set for put, update and getReply. */
   readonly record: RecordView = emptyRecordView();
@@ -244,6 +249,7 @@ export class LinkMessage {
       case messageKind.get:
       case messageKind.transfer:
       case messageKind.updateReply:
+      case messageKind.service:
         if (content + 4 > end) return malformed;
         return this.#readKey(body, content + 4, content + 4 + body.readUInt32BE(content), end);
       case messageKind.getReply:

@@ -114,6 +114,11 @@ export function partitionText(id: number): string {
   return `${positionOf(id)} of ${ringSizeOf(id)}`;
 }
 
+/** Returns the decimal index of the partition with this ID. */
+export function partitionNameOf(id: number): string {
+  return partitionName(positionOf(id), ringSizeOf(id));
+}
+
 /**
  * A validated node name in Erlang's `name@host` form, for example node1@127.0.0.1. Nodes are identified and
  * sorted by name, so a name is compared exactly and is never trimmed, lowercased or resolved.

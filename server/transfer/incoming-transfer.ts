@@ -36,8 +36,10 @@ interface IncomingOptions {
   readonly has: HasRecord;
   /** Applies a record unless a newer one exists. Returns false if it could not be stored. */
   apply(bytes: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean;
+  /** Returns why `apply` last failed, if the reason is known. */
+  whyNotStored?(): string | undefined;
   /** Returns any one of the destination storages. Syncing one storage syncs all of the node's storages. */
-  storage(): Storage;
+  storage(): Pick<Storage, 'sync'>;
   checksum(bytes: Buffer): number;
   /** Counts the records that were newer than the stored ones. */
   changes(): number;
@@ -114,7 +116,9 @@ export class IncomingTransfer {
   }
 
   refuse(code: RefusalCode, why: string): void {
-    this.#send(transferMessageKind.refuse, jsonContent({ code, why }));
+    // The sender should not send again what has already arrived.
+    for (const { kind, content } of this.#unsent.splice(0)) this.#send(kind, content);
+    this.#send(transferMessageKind.refuse, jsonContent({ code, why: why.slice(0, 500) }));
     this.end(why);
   }
 
@@ -146,7 +150,7 @@ export class IncomingTransfer {
     const count = this.isFollowing ? read() : throttle.run(read);
     this.newerRecords += changes() - changesBefore;
     if (!isStored) {
-      this.refuse('storage', 'a record could not be stored');
+      this.refuse('storage', this.options.whyNotStored?.() ?? 'a record could not be stored');
       return;
     }
     if (count !== content.readUInt32BE(4)) {

@@ -9,7 +9,7 @@
 import type { NodeName } from '../ring/index.js';
 import { StorageError } from '../storage/index.js';
 import { ChunkBuilder, isWantOf, offerContent, wantedRecords, wantNumber } from './record-chunk.js';
-import { type FollowingSource, type RecordSource, UnreadableRecordError } from './record-source.js';
+import { type FollowingSource, type RecordSource, SourceError } from './record-source.js';
 import {
   chunkHeaderBytes,
   foldDigest,
@@ -204,7 +204,7 @@ export class OutgoingTransfer {
     try {
       source.fill(chunk);
     } catch (error) {
-      if (!(error instanceof UnreadableRecordError)) throw error;
+      if (!(error instanceof SourceError)) throw error;
       this.cancel(error.message, nowMs);
       return false;
     }

@@ -12,8 +12,8 @@ export interface RecordSource {
    */
   accepted(dataId: string): void;
   /**
-   * Adds records to the chunk until it is full or none are available. Throws an UnreadableRecordError for a
-   * corrupt record, so that no record is skipped silently.
+   * Adds records to the chunk until it is full or none are available. Throws a SourceError for a record that
+   * cannot be read, so that no record is skipped silently.
    */
   fill(chunk: ChunkBuilder): void;
   /** Whether there is nothing to send right now. */
@@ -39,9 +39,12 @@ export interface FollowingSource extends RecordSource {
   isPast(mark: number): boolean;
 }
 
-export class UnreadableRecordError extends Error {
-  override readonly name = 'UnreadableRecordError';
+/** Ends a transfer. The message is the reason that operators see. */
+export class SourceError extends Error {
+  override readonly name = 'SourceError';
+}
 
+export class UnreadableRecordError extends SourceError {
   constructor(position: number) {
     super(`a record at position ${position} is damaged and cannot be sent`);
   }

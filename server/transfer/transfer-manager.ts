@@ -4,8 +4,7 @@
  * TransferReceiver decides what may be received.
  */
 import type { NodeName } from '../ring/index.js';
-import type { RecordView } from '../storage/index.js';
-import type { Vnode } from '../vnode/index.js';
+import type { RecordView, Storage } from '../storage/index.js';
 import { IncomingTransfer } from './incoming-transfer.js';
 import { OutgoingTransfer } from './outgoing-transfer.js';
 import type { FollowingSource, RecordSource } from './record-source.js';
@@ -19,7 +18,7 @@ import {
   type TransferMessage,
   transferMessageKind,
 } from './transfer-message.js';
-import { type HandoffLimits, TransferThrottle } from './transfer-throttle.js';
+import type { HandoffLimits, TransferThrottle } from './transfer-throttle.js';
 
 /**
  * Identifies where a transfer's records go: the transfer kind, the partition, and the ring epoch at which the
@@ -39,7 +38,9 @@ export interface TransferReceiver {
    * Returns any one of the destination vnodes. One is enough, because all of a node's storages are synced
    * together.
    */
-  vnodeOf(place: TransferPlace): Vnode;
+  vnodeOf(place: TransferPlace): { readonly storage: Pick<Storage, 'sync'>; readonly changes: number };
+  /** Called once a transfer is accepted. All later calls for it get the same `place` object. */
+  began?(place: TransferPlace, transfer: IncomingTransfer): void;
   /** Whether the destination already has records. */
   hasRecords(place: TransferPlace): boolean;
   /**
@@ -49,6 +50,8 @@ export interface TransferReceiver {
   has(place: TransferPlace, key: Buffer, keyStart: number, keyEnd: number, versionOffset: number): boolean;
   /** Merges a record. Returns false if it could not be stored. */
   store(place: TransferPlace, key: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean;
+  /** Why `store` last returned false. */
+  readonly whyNotStored?: string;
   /**
    * Called when all existing records that a partition sends to this node have arrived. From then on, the
    * sender only forwards new writes.
@@ -64,10 +67,8 @@ interface TransferManagerOptions {
   readonly dataId: string;
   limits: HandoffLimits;
   nowMs(): number;
-  /** Whether the node is busy with requests. */
-  isBusy(): boolean;
-  /** Returns the CPU time that the node recently got, as a fraction (0 to 1) of the time it needed. */
-  cpuShare(): number;
+  /** Returns the throttle that all of a node's transfers share. */
+  throttle(): TransferThrottle;
   checksum(bytes: Buffer): number;
   /** Sends a message to a member. The message is dropped if the member is unreachable. */
   send(to: NodeName, message: TransferMessage): void;
@@ -92,22 +93,16 @@ export interface TransferTask {
 
 export class TransferManager {
   readonly #options: TransferManagerOptions;
-  readonly throttle: TransferThrottle;
   readonly #outgoing = new Map<number, OutgoingTransfer>();
   readonly #incoming = new Map<string, IncomingTransfer>();
   #nextId = 1;
 
   constructor(options: TransferManagerOptions) {
     this.#options = options;
-    const { nowMs, isBusy, cpuShare } = options;
-    const limits = () => options.limits;
-    this.throttle = new TransferThrottle({
-      nowMs,
-      isBusy,
-      cpuShare,
-      limits,
-      isUrgent: () => this.#isUrgent,
-    });
+  }
+
+  get throttle(): TransferThrottle {
+    return this.#options.throttle();
   }
 
   get outgoing(): readonly OutgoingTransfer[] {
@@ -127,7 +122,7 @@ export class TransferManager {
    * that the owner lacks. Resize transfers are urgent because a resize blocks all other ring changes.
    * Ownership transfers are not urgent.
    */
-  get #isUrgent(): boolean {
+  get isUrgent(): boolean {
     for (const { options } of this.#outgoing.values()) if (options.kind !== 'ownership') return true;
     for (const { options, isFollowing } of this.#incoming.values())
       if (options.kind !== 'ownership' && !isFollowing) return true;
@@ -276,6 +271,7 @@ export class TransferManager {
         hasRecords: receiver.hasRecords(place),
         has: (...record) => receiver.has(place, ...record),
         apply: (...record) => receiver.store(place, ...record),
+        whyNotStored: () => receiver.whyNotStored,
         storage: () => receiver.vnodeOf(place).storage,
         changes: () => receiver.vnodeOf(place).changes,
         checksum,
@@ -286,6 +282,7 @@ export class TransferManager {
       nowMs(),
     );
     this.#incoming.set(nameOf(from, message), transfer);
+    receiver.began?.(place, transfer);
   }
 
   #refusal(
@@ -304,7 +301,6 @@ export class TransferManager {
       );
     if (message.incarnation !== fromIncarnation)
       return wrongTarget(`${from} has restarted since it sent this`);
-    if (from === self) return wrongTarget('a node cannot send to itself');
     const others = this.incoming.filter(
       (transfer) => !transfer.isFollowing && !isFormer(transfer, from, message.position, begin),
     );

@@ -1,5 +1,5 @@
 /** Counts and logs finished transfers. */
-import { type NodeName, partitionName } from '../ring/index.js';
+import type { NodeName } from '../ring/index.js';
 import type { IncomingTransfer } from './incoming-transfer.js';
 import type { OutgoingTransfer } from './outgoing-transfer.js';
 
@@ -10,7 +10,7 @@ export type HandoffLog = (
 ) => void;
 
 export class HandoffReport {
-  readonly #ringSize: number;
+  readonly #nameOf: (position: number) => string;
   readonly #nowMs: () => number;
   readonly #log: HandoffLog;
   #sent = 0;
@@ -18,8 +18,9 @@ export class HandoffReport {
   #failed = 0;
   #sentBytes = 0;
 
-  constructor(ringSize: number, nowMs: () => number, log: HandoffLog) {
-    this.#ringSize = ringSize;
+  /** `nameOf` returns the partition index of a transfer's position. */
+  constructor(nameOf: (position: number) => string, nowMs: () => number, log: HandoffLog) {
+    this.#nameOf = nameOf;
     this.#nowMs = nowMs;
     this.#log = log;
   }
@@ -63,7 +64,7 @@ export class HandoffReport {
   #detailsOf({ kind, position }: { kind: string; position: number }, startedMs: number) {
     return {
       kind,
-      partition: partitionName(position, this.#ringSize),
+      partition: this.#nameOf(position),
       ms: Math.round(this.#nowMs() - startedMs),
     };
   }

@@ -1,0 +1,168 @@
+/**
+ * Supplies a transfer with the keys of a service's vnodes, as records whose value is the result of `encode`.
+ * The keys are listed once and encoded when they are sent, so a later record of a key is always the newer one.
+ * A record has no version. The first byte of that field says what the record is (`recordKind`).
+ */
+import { emptyRecordView, versionBytes } from '../storage/index.js';
+import type { ChunkBuilder } from '../transfer/record-chunk.js';
+import { type FollowingSource, SourceError } from '../transfer/record-source.js';
+import { ServiceError } from './hosted-vnode.js';
+import type { PlacedVnode } from './placed-vnode.js';
+import { bytesOf } from './placement.js';
+
+export const recordKind = {
+  text: 0,
+  bytes: 1,
+  /** The key no longer exists. */
+  removed: 2,
+  /** The vnode is frozen, and all its changes precede this record. The value is its serial number. */
+  last: 3,
+} as const;
+
+/** These limits bound how long the service's functions run without a break, on both nodes. */
+const chunkKeysMax = 256;
+const chunksInFlightMax = 4;
+const skippedKeysMax = 4096;
+/** At most this many keys have been sent and not acknowledged. */
+export const keysInFlightMax = chunkKeysMax * chunksInFlightMax;
+
+interface KeySourceOptions {
+  readonly vnodes: readonly PlacedVnode[];
+  readonly isWanted: (key: string) => boolean;
+  /** Called with the listed keys that the receiver has merged. */
+  readonly onArrived?: (keys: readonly string[]) => void;
+}
+
+interface SentChunk {
+  readonly keys: string[];
+  readonly kind: 'listed' | 'changed' | 'last';
+}
+
+export class KeySource implements FollowingSource {
+  expectedRecords = 0;
+  /** True once the receiver has acknowledged the `last` record. */
+  isDelivered = false;
+  readonly #options: KeySourceOptions;
+  /** The vnodes that have not been listed yet, the one that is being sent, and its keys. */
+  readonly #unlisted: PlacedVnode[];
+  #vnode: PlacedVnode | undefined;
+  #keys: string[] = [];
+  #at = 0;
+  readonly #changed = new Set<string>();
+  #changesTaken = 0;
+  #changesArrived = 0;
+  readonly #inFlight: SentChunk[] = [];
+  #last: 'not-due' | 'due' | 'sent' = 'not-due';
+
+  constructor(options: KeySourceOptions) {
+    this.#options = options;
+    this.#unlisted = [...options.vnodes];
+  }
+
+  get isScanned(): boolean {
+    return this.#unlisted.length === 0 && this.#at === this.#keys.length;
+  }
+
+  get isExhausted(): boolean {
+    return this.isScanned && this.#changed.size === 0 && this.#last !== 'due';
+  }
+
+  /** Sends a key again. Only a source of one vnode follows changes. */
+  changed(key: string): void {
+    if (this.#vnode !== undefined && this.#options.isWanted(key)) this.#changed.add(key);
+  }
+
+  /** Ends the stream after the remaining changes. The vnode must be frozen. */
+  seal(): void {
+    if (this.#last === 'not-due') this.#last = 'due';
+  }
+
+  mark(): number {
+    return this.#changesTaken + this.#changed.size;
+  }
+
+  isPast(mark: number): boolean {
+    return this.#changesArrived >= mark;
+  }
+
+  accepted(): void {}
+
+  failed(): void {}
+
+  fill(chunk: ChunkBuilder): void {
+    if (this.#inFlight.length >= chunksInFlightMax) return;
+    try {
+      const sent = this.isScanned ? this.#fillChanged(chunk) : this.#fillListed(chunk);
+      if (chunk.count > 0) this.#inFlight.push(sent);
+    } catch (error) {
+      throw error instanceof ServiceError ? new SourceError(error.message) : error;
+    }
+  }
+
+  acknowledged(): void {
+    const { kind, keys } = this.#inFlight.shift()!;
+    if (kind === 'listed') this.#options.onArrived?.(keys);
+    else if (kind === 'changed') this.#changesArrived += keys.length;
+    else this.isDelivered = true;
+  }
+
+  #fillListed(chunk: ChunkBuilder): SentChunk {
+    const keys: string[] = [];
+    for (let skipped = 0; !this.isScanned && keys.length < chunkKeysMax && skipped < skippedKeysMax; ) {
+      if (this.#at === this.#keys.length) this.#listNext();
+      const key = this.#keys[this.#at];
+      if (key === undefined) continue;
+      const isWanted = this.#vnode!.role !== 'spent' && this.#options.isWanted(key);
+      const data = isWanted ? this.#vnode!.hosted.encode(key) : undefined;
+      if (data === undefined) skipped++;
+      else if (add(chunk, key, data)) keys.push(key);
+      else break;
+      this.#at++;
+    }
+    if (this.isScanned) [this.#keys, this.#at] = [[], 0];
+    return { kind: 'listed', keys };
+  }
+
+  #listNext(): void {
+    const vnode = this.#unlisted.shift()!;
+    this.#vnode = vnode;
+    [this.#keys, this.#at] = [vnode.role === 'spent' ? [] : vnode.hosted.keys(), 0];
+    this.expectedRecords += this.#keys.length;
+  }
+
+  #fillChanged(chunk: ChunkBuilder): SentChunk {
+    const keys: string[] = [];
+    for (const key of this.#changed) {
+      if (keys.length === chunkKeysMax || !add(chunk, key, this.#vnode!.hosted.encode(key))) break;
+      this.#changed.delete(key);
+      keys.push(key);
+    }
+    this.#changesTaken += keys.length;
+    if (keys.length > 0 || this.#last !== 'due') return { kind: 'changed', keys };
+    add(chunk, '', String(this.#vnode!.serial), recordKind.last);
+    this.#last = 'sent';
+    return { kind: 'last', keys };
+  }
+}
+
+// One shared record is safe, because a chunk copies it.
+const record = emptyRecordView();
+record.version = Buffer.alloc(versionBytes);
+
+function add(
+  chunk: ChunkBuilder,
+  key: string,
+  data: string | Buffer | undefined,
+  kind: number = kindOf(data),
+): boolean {
+  record.version[0] = kind;
+  record.value = typeof data === 'object' ? data : Buffer.from(data ?? '');
+  record.valueEnd = record.value.length;
+  const { bytes, start, end } = bytesOf(key);
+  return chunk.add(bytes, start, end, record);
+}
+
+function kindOf(data: string | Buffer | undefined): number {
+  if (data === undefined) return recordKind.removed;
+  return typeof data === 'string' ? recordKind.text : recordKind.bytes;
+}

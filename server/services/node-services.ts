@@ -1,0 +1,240 @@
+/**
+ * All services of a node. Clients and vnodes start their calls here, and the node passes its events in. A node
+ * without services only tells other members that it has none.
+ */
+import { isUtf8 } from 'node:buffer';
+import { failureText, tooManyHeldBytes } from '../coordinator/request-failure.js';
+import type { TransferStatus } from '../handoff/index.js';
+import { selfNumber } from '../peers/member-registry.js';
+import { ServerError } from '../server-error.js';
+import { callBytesMax } from '../vnode/index.js';
+import { CoverageQuery } from './coverage-query.js';
+import { type Caller, type Invocation, PlainCall } from './plain-call.js';
+import { type CallQuorum, QuorumCall, QuorumRetries } from './quorum-call.js';
+import { RunningService } from './running-service.js';
+import type { Command, Query, ServiceArgument } from './service.js';
+import type { ServiceHost } from './service-context.js';
+import { ServiceLinks } from './service-links.js';
+import { busy, type CallOutcome } from './service-reply.js';
+import { Timers } from './timers.js';
+
+/** A command with its key, or a query with an empty key. */
+export interface ServiceCall extends Omit<Invocation, 'command'> {
+  readonly target: Command | Query;
+  /** Set for a quorum call. */
+  readonly quorum: CallQuorum | undefined;
+}
+
+export class NodeServices {
+  /** The commands and queries of all services. */
+  readonly targets: readonly (Command | Query)[];
+  readonly #host: ServiceHost;
+  readonly #timers: Timers;
+  readonly #messages: ServiceLinks;
+  readonly #byName = new Map<string, RunningService>();
+  readonly #all: readonly RunningService[];
+  readonly #retries = new QuorumRetries();
+  /** The number of unfinished calls that started here, and the size of their arguments. */
+  #calls = 0;
+  #callBytes = 0;
+  #isClosed = false;
+
+  /** Throws if a service cannot be restored from the data directory. */
+  constructor(host: ServiceHost) {
+    const { environment, links, registry } = host;
+    const { services = [] } = environment;
+    const timers = new Timers(environment);
+    const messages = new ServiceLinks({
+      links,
+      registry,
+      timers,
+      environment,
+      listenerOf: (name) => this.#byName.get(name),
+    });
+    [this.#host, this.#timers, this.#messages] = [host, timers, messages];
+    this.targets = services.flatMap(({ calls }) => [...calls.values()]);
+    const call = (name: string, ...args: readonly ServiceArgument[]) => this.#callFromVnode(name, args);
+    for (const service of services)
+      this.#byName.set(service.name, new RunningService({ service, timers, messages, ...host }, call));
+    this.#all = [...this.#byName.values()];
+  }
+
+  /** Returns the error reply if a call breaks a limit, or does not have the arguments that its target declares. */
+  problemOf({ target, key, args }: ServiceCall): string | undefined {
+    const { keyBytesMax } = this.#host.limits;
+    const [fewest, most] = target.counts;
+    if (args.length < fewest || args.length > most)
+      return `ERR wrong number of arguments for '${target.name}' command`;
+    if (key.length * 3 > keyBytesMax && Buffer.byteLength(key) > keyBytesMax)
+      return `ERR key of ${Buffer.byteLength(key)} bytes is too large: at most ${keyBytesMax}`;
+    const sizeBytes = sizeOf(args);
+    return sizeBytes > callBytesMax
+      ? `ERR arguments of ${sizeBytes} bytes are too large: the limit is ${callBytesMax} in total`
+      : undefined;
+  }
+
+  /** Starts a call that has no `problemOf`. The caller gets one outcome, possibly before this returns. */
+  start({ target, key, args, quorum }: ServiceCall, { whyCancelled, done }: Caller): void {
+    const { requestsMax, quorumValueBytesMax } = this.#host.limits;
+    const { context, status } = this.#byName.get(target.service)!;
+    const sizeBytes = sizeOf(args);
+    if (this.#calls >= requestsMax) done(busy(requestsMax));
+    else if (this.#callBytes + sizeBytes > quorumValueBytesMax)
+      done({ kind: 'error', text: failureText(tooManyHeldBytes(quorumValueBytesMax)) });
+    else {
+      this.#calls++;
+      this.#callBytes += sizeBytes;
+      const ended = (outcome?: CallOutcome) => {
+        this.#calls--;
+        this.#callBytes -= sizeBytes;
+        if (outcome !== undefined) done(outcome);
+      };
+      const caller = { whyCancelled, done: ended };
+      if (target.kind === 'query')
+        new CoverageQuery({ context, status, query: target, args, caller }).start();
+      else if (quorum === undefined) new PlainCall(context, { command: target, key, args }, caller).start();
+      else {
+        const invocation = { command: target, key, args };
+        new QuorumCall({ context, retries: this.#retries, invocation, quorum, done, ended }).start();
+      }
+    }
+  }
+
+  /** Returns false if the message is invalid. */
+  onMessage(member: number, content: Buffer): boolean {
+    return this.#messages.onMessage(member, content);
+  }
+
+  memberUp(member: number): void {
+    for (const service of this.#all) service.memberUp(member);
+  }
+
+  memberDown(member: number): void {
+    this.#messages.memberDown(member);
+    for (const service of this.#all) service.memberDown(member);
+  }
+
+  /** Call this after the served ring has changed, and before the handover hears of it. */
+  ringChanged(): void {
+    for (const service of this.#all) service.ringChanged();
+    this.#retries.run();
+  }
+
+  tick(nowMs: number): void {
+    this.#timers.tick(nowMs);
+    for (const service of this.#all) service.tick(nowMs);
+  }
+
+  flush(): void {
+    if (this.#isClosed) return;
+    this.#timers.flush();
+    for (const service of this.#all) service.flush();
+  }
+
+  /** Whether the next owners of one of this node's positions have the keys of every service. */
+  hasArrived(position: number): boolean {
+    return this.#all.every(({ handoff }) => handoff.hasArrived(position));
+  }
+
+  /** Whether a transfer is running that carries keys which their owner lacks. */
+  get isUrgent(): boolean {
+    return this.#all.some(({ handoff }) => handoff.isUrgent);
+  }
+
+  get isIdle(): boolean {
+    return this.#calls === 0 && this.#all.every(({ isIdle }) => isIdle);
+  }
+
+  /** Whether this node has no keys of other members' partitions. */
+  get isDrained(): boolean {
+    return !this.#all.some((service) => service.hasKeysFor(() => true));
+  }
+
+  get unreadyBecause(): string | undefined {
+    const name = this.#all.find(({ status }) => status.isRestoring)?.context.service.name;
+    return name && `the node is restoring the keys of the service ${name}`;
+  }
+
+  /** Prepares a shutdown. Returns true once all calls have ended, and the members that stay have their keys. */
+  handOver(): boolean {
+    const { takesRequests } = this.#host.registry;
+    const stays = (member: number) => member !== selfNumber && takesRequests[member] === 1;
+    for (const service of this.#all) service.stop();
+    return this.isIdle && !this.#all.some((service) => service.hasKeysFor(stays));
+  }
+
+  /** Saves the keys and stops the vnodes. Returns the failures, one for each service that could not save all. */
+  close(): unknown[] {
+    if (this.#isClosed) return [];
+    this.#isClosed = true;
+    return this.#all.flatMap((service) => {
+      try {
+        service.close();
+        return [];
+      } catch (error) {
+        return [error];
+      }
+    });
+  }
+
+  repair(positions: readonly number[]): void {
+    for (const service of this.#all) service.repair(positions);
+  }
+
+  transfers(): TransferStatus[] {
+    return this.#host.served.current.epoch === 0
+      ? []
+      : this.#all.flatMap(({ handoff }) => handoff.transfers());
+  }
+
+  /** Returns name-value pairs for INFO. */
+  counters(): readonly (readonly [name: string, value: number])[] {
+    if (this.#all.length === 0) return [];
+    const sum = (count: (service: RunningService) => number) =>
+      this.#all.reduce((total, one) => total + count(one), 0);
+    return [
+      ['service_vnodes', sum(({ vnodes }) => vnodes.current.size + vnodes.frozen.size)],
+      ['service_calls_waiting', this.#calls],
+      ['service_failures_total', sum(({ failures }) => failures)],
+    ];
+  }
+
+  /** The call starts after the running function has returned, so that a vnode is never entered twice. */
+  #callFromVnode(name: string, words: readonly ServiceArgument[]): Promise<unknown> {
+    const promise = new Promise((resolve, reject) => {
+      const done = (outcome: CallOutcome) => {
+        if (outcome.kind === 'reply') resolve(outcome.reply);
+        else
+          reject(
+            new ServerError('error-reply', outcome.text, { definite: !outcome.text.startsWith('UNCERTAIN') }),
+          );
+      };
+      const call = this.#callOf(name, words);
+      const problem = typeof call === 'string' ? call : this.problemOf(call);
+      if (problem !== undefined) done({ kind: 'error', text: problem });
+      else this.#timers.soon(() => this.start(call as ServiceCall, { whyCancelled: () => undefined, done }));
+    });
+    // A vnode need not wait for its call, and an ignored rejection would crash the process.
+    promise.catch(() => {});
+    return promise;
+  }
+
+  #callOf(name: string, words: readonly ServiceArgument[]): ServiceCall | string {
+    const target = this.targets.find((one) => one.name === name.toLowerCase());
+    if (target === undefined) return `ERR no service has the command or query '${name}'`;
+    const args = words.map((word) => Buffer.from(word instanceof Uint8Array ? word : String(word)));
+    const key = target.kind === 'query' ? Buffer.alloc(0) : args.shift();
+    if (key === undefined) return `ERR wrong number of arguments for '${target.name}' command`;
+    return isUtf8(key) ? { target, key: key.toString(), args, quorum: undefined } : invalidKeyText;
+  }
+}
+
+export const invalidKeyText =
+  "ERR a service's key must be valid UTF-8: encode binary keys, for example as hex";
+
+/** Returns an upper bound on the size of the arguments in a message. */
+function sizeOf(args: readonly Buffer[]): number {
+  let sizeBytes = 0;
+  for (const { length } of args) sizeBytes += 5 + length;
+  return sizeBytes;
+}

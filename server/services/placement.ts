@@ -1,0 +1,63 @@
+/** Places a service's keys, which are strings, on the ring. They land where the store's keys do. */
+import { type ByteRange, rangeOf } from '../byte-range.js';
+import { KeyPlacement, partitionId, positionOf, ringSizeOf } from '../ring/index.js';
+import { ResizeMapping } from '../vnode/index.js';
+
+const placements = new Map<number, KeyPlacement>();
+const short = rangeOf(Buffer.alloc(64));
+
+function placementOf(ringSize: number): KeyPlacement {
+  if (!placements.has(ringSize)) placements.set(ringSize, new KeyPlacement(ringSize));
+  return placements.get(ringSize)!;
+}
+
+/** Returns a key's UTF-8 bytes, which are valid until the next call. */
+export function bytesOf(key: string): ByteRange {
+  const { bytes } = short;
+  let bits = key.length > bytes.length ? 0x80 : 0;
+  // For short ASCII keys, this loop is several times faster than Buffer's encoder.
+  for (let at = 0; at < key.length && bits < 0x80; at++) {
+    const code = key.charCodeAt(at);
+    bytes[at] = code;
+    bits |= code;
+  }
+  short.end = key.length;
+  return bits < 0x80 ? short : rangeOf(Buffer.from(key));
+}
+
+/** Returns the position of a key's first replica. */
+export function homeOf(key: string, placement: KeyPlacement): number {
+  const { bytes, start, end } = bytesOf(key);
+  return placement.position(bytes, start, end);
+}
+
+/** Returns the positions of a key's replicas, given the first. */
+export function positionsFrom(home: number, replicas: number, ringSize: number): number[] {
+  return Array.from({ length: replicas }, (_, step) => (home + step) % ringSize);
+}
+
+/** Maps the keys of one partition to a ring of any size. `n` is the cluster's. */
+export class PartitionMapping {
+  readonly #source: number;
+  readonly #ringSize: number;
+  readonly #resize: ResizeMapping | undefined;
+
+  constructor(source: number, ringSize: number, n: number) {
+    this.#source = source;
+    this.#ringSize = ringSize;
+    if (ringSizeOf(source) !== ringSize)
+      this.#resize = new ResizeMapping(placementOf(ringSizeOf(source)), placementOf(ringSize), n);
+  }
+
+  /** The IDs of all partitions that the keys can map to. */
+  get destinations(): number[] {
+    if (this.#resize === undefined) return [this.#source];
+    return Array.from(this.#resize.reach(positionOf(this.#source)), (at) => partitionId(at, this.#ringSize));
+  }
+
+  destinationOf(key: string): number {
+    if (this.#resize === undefined) return this.#source;
+    const { bytes, start, end } = bytesOf(key);
+    return partitionId(this.#resize.positionOf(positionOf(this.#source), bytes, start, end), this.#ringSize);
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Runs a command on each of a key's first n vnodes, and collects w replies, as `quorum_request` does in Riak Core
+ * Lite. Nothing is merged. A vnode whose partition is moving gets the command at its new place, even after the
+ * call has been answered.
+ */
+import { type QuorumReason, replicasMax } from '../coordinator/index.js';
+import { PreferenceList, partitionId, partitionNameOf } from '../ring/index.js';
+import { homeOf } from './placement.js';
+import { answerTimeoutMs, type Invocation, retryMs } from './plain-call.js';
+import type { ServiceContext } from './service-context.js';
+import type { CallOutcome } from './service-reply.js';
+import type { Timer } from './timers.js';
+
+export interface CallQuorum {
+  readonly n: number;
+  readonly w: number;
+  readonly timeoutMs: number;
+}
+
+type VnodeReply = [reply: unknown, node: string, partition: string];
+
+// One shared list is safe, because it is read at once.
+const list = new PreferenceList(replicasMax);
+
+/** The calls that look for a vnode again. They start in order, and before any newer call. */
+export class QuorumRetries {
+  #due: (() => void)[] = [];
+
+  get count(): number {
+    return this.#due.length;
+  }
+
+  add({ timers }: ServiceContext, retry: () => void): void {
+    if (this.#due.push(retry) === 1) timers.after(retryMs, () => this.run());
+  }
+
+  run(): void {
+    for (const retry of this.#due.splice(0)) retry();
+  }
+}
+
+interface QuorumCallOptions {
+  readonly context: ServiceContext;
+  readonly retries: QuorumRetries;
+  readonly invocation: Invocation;
+  readonly quorum: CallQuorum;
+  /** The reply is `[reason, [[reply, node, partition], ...]]`. */
+  done(outcome: CallOutcome): void;
+  /** Called once no vnode is left to answer. */
+  ended(): void;
+}
+
+export class QuorumCall {
+  readonly #options: QuorumCallOptions;
+  readonly #replies: VnodeReply[] = [];
+  readonly #timer: Timer;
+  readonly #retryUntilMs: number;
+  #open: number;
+  #error: CallOutcome | undefined;
+  #isDone = false;
+
+  constructor(options: QuorumCallOptions) {
+    const { context, quorum } = options;
+    this.#options = options;
+    this.#open = quorum.n;
+    this.#timer = context.timers.after(quorum.timeoutMs, () => this.#finish('timeout'));
+    this.#retryUntilMs =
+      context.environment.nowMs() + Math.max(quorum.timeoutMs, context.limits.requestTimeoutMs);
+  }
+
+  start(): void {
+    for (let step = 0; step < this.#options.quorum.n; step++) this.#send(step);
+  }
+
+  /** `step` is the vnode's distance from the key's first partition, which a resize preserves. */
+  #send(step: number): void {
+    const { context, invocation, quorum, retries } = this.#options;
+    const { command, key, args } = invocation;
+    const { served, registry, messages, environment } = context;
+    const { placement, ringSize, lists, epoch } = served.current;
+    const home = homeOf(key, placement);
+    const partition = partitionId((home + step) % ringSize, ringSize);
+    const count = lists.select(home, quorum.n, registry.takesRequests, list);
+    const at = list.partitions.subarray(0, count).indexOf(partition);
+    const [member, isPrimary] = [list.members[at]!, list.isPrimary[at] === 1];
+    if (at < 0 || epoch === 0 || (context.isStrict && !isPrimary)) {
+      this.#onEnd();
+      return;
+    }
+    messages.request(
+      { member, service: command.service, timeoutMs: answerTimeoutMs(context, command) },
+      { kind: 'call', name: command.name, key, args, epoch, waitedMs: 0, vnode: { partition, isPrimary } },
+      (answer) => {
+        if (answer.kind === 'later') return;
+        if (answer.kind === 'reply')
+          this.#replies.push([answer.reply, registry.nameOf(member), partitionNameOf(partition)]);
+        else if (answer.kind === 'error') this.#error ??= answer;
+        if (answer.kind === 'again' && environment.nowMs() < this.#retryUntilMs)
+          retries.add(context, () => this.#send(step));
+        else this.#onEnd();
+      },
+    );
+  }
+
+  #onEnd(): void {
+    const { quorum, ended } = this.#options;
+    this.#open--;
+    if (this.#replies.length >= quorum.w) this.#finish('finished');
+    else if (this.#open === 0) this.#finish('insufficient');
+    if (this.#open === 0) ended();
+  }
+
+  #finish(reason: QuorumReason): void {
+    if (this.#isDone) return;
+    this.#isDone = true;
+    this.#options.context.timers.cancel(this.#timer);
+    // If the command threw wherever it ran, its error says more than an empty list.
+    const error = reason === 'insufficient' && this.#replies.length === 0 ? this.#error : undefined;
+    this.#options.done(error ?? { kind: 'reply', reply: [reason, [...this.#replies]] });
+  }
+}

@@ -1,0 +1,43 @@
+/** What the parts of a running service share. */
+import type { Handover, KeyRouter, Quorum } from '../coordinator/index.js';
+import type { Environment } from '../environment.js';
+import type { Handoff } from '../handoff/index.js';
+import type { NodeLimits } from '../node-options.js';
+import type { MemberRegistry } from '../peers/member-registry.js';
+import type { PeerLinks } from '../peers/peer-links.js';
+import type { ServedRing } from '../peers/served-ring.js';
+import type { NodeName } from '../ring/index.js';
+import type { Service } from './service.js';
+import type { ServiceLinks } from './service-links.js';
+import type { Timers } from './timers.js';
+
+/** What services need from their node. */
+export interface ServiceHost {
+  readonly name: NodeName;
+  readonly incarnation: number;
+  readonly environment: Environment;
+  readonly limits: NodeLimits;
+  /** The configured quorum, which is not capped at the number of members. */
+  readonly quorum: Quorum;
+  /** Whether only primaries count towards a quorum. */
+  readonly isStrict: boolean;
+  readonly served: ServedRing;
+  readonly registry: MemberRegistry;
+  readonly links: PeerLinks;
+  readonly router: KeyRouter;
+  readonly handover: Handover;
+  /** Returns the numbers of the ring's members, including this node, except those that are marked as down. */
+  members(): readonly number[];
+  /** Returns the store's handoff, whose limits and throttle also apply to services. */
+  storeHandoff(): Pick<Handoff, 'limits' | 'throttle'>;
+}
+
+export interface ServiceContext extends ServiceHost {
+  readonly service: Service;
+  readonly messages: ServiceLinks;
+  readonly timers: Timers;
+  /** Logs the failure of one of the service's functions, unless one was logged recently. */
+  warn(error: unknown): void;
+  /** Schedules a check of the service's partitions and transfers. */
+  wake(): void;
+}

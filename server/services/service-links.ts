@@ -1,0 +1,144 @@
+/**
+ * Carries the messages of all of a node's services, and matches answers to requests. A node is also its own
+ * peer, so that callers need no separate code for local vnodes.
+ *
+ * Invariant: every request gets exactly one final answer, or is reported as lost.
+ */
+import type { Environment } from '../environment.js';
+import { type MemberRegistry, selfNumber } from '../peers/member-registry.js';
+import type { PeerLinks } from '../peers/peer-links.js';
+import { servicesSince } from '../protocol/index.js';
+import { pack } from '../protocol/packed.js';
+import {
+  type Respond,
+  readServiceMessage,
+  type ServiceAnswer,
+  type ServiceMessage,
+  type ServiceRequest,
+} from './service-messages.js';
+import type { Timer, Timers } from './timers.js';
+
+/** A lost request may or may not have been carried out. */
+export type OnAnswer = (answer: ServiceAnswer | { readonly kind: 'lost'; readonly cause: string }) => void;
+
+export type Notice = Extract<ServiceMessage, { kind: 'report' | 'unknown' | 'transfer' }>;
+
+export interface ServiceListener {
+  onRequest(member: number, request: ServiceRequest, respond: Respond): void;
+  onNotice(member: number, notice: Notice): void;
+}
+
+interface ServiceLinksOptions {
+  readonly links: PeerLinks;
+  readonly registry: MemberRegistry;
+  readonly timers: Timers;
+  readonly environment: Pick<Environment, 'random'>;
+  listenerOf(service: string): ServiceListener | undefined;
+}
+
+interface Pending {
+  readonly member: number;
+  readonly timer: Timer;
+  readonly onAnswer: OnAnswer;
+}
+
+/** IDs stay below this, so that V8 stores them as small integers. */
+const idEnd = 2 ** 30;
+
+export class ServiceLinks {
+  readonly #options: ServiceLinksOptions;
+  readonly #pending = new Map<number, Pending>();
+  /** Starts at random, so that answers to requests from before a restart match nothing. */
+  #id: number | undefined;
+
+  constructor(options: ServiceLinksOptions) {
+    this.#options = options;
+  }
+
+  /** Whether a member's link protocol is new enough for services. */
+  supports(member: number): boolean {
+    return (
+      member === selfNumber || (this.#options.links.peerOf(member)?.protocolVersion ?? 0) >= servicesSince
+    );
+  }
+
+  /** The message is dropped if the member is down. This node gets its own messages at the next flush. */
+  send(member: number, message: ServiceMessage): void {
+    const { links, timers } = this.#options;
+    const content = pack(message);
+    if (member === selfNumber) timers.soon(() => this.onMessage(member, content));
+    else if (this.supports(member)) links.framesTo(member).service(content);
+  }
+
+  /** This node may answer before the call returns. */
+  request(
+    { member, service, timeoutMs }: { member: number; service: string; timeoutMs: number },
+    request: ServiceRequest,
+    onAnswer: OnAnswer,
+  ): void {
+    const { registry, timers, environment, listenerOf } = this.#options;
+    if (member === selfNumber) listenerOf(service)!.onRequest(member, request, onAnswer);
+    else if (!this.supports(member)) onAnswer(this.#lacking(member, service));
+    else {
+      const id = ((this.#id ?? Math.floor(environment.random() * idEnd)) + 1) % idEnd;
+      this.#id = id;
+      const timer = timers.after(timeoutMs, () =>
+        this.#lose(id, `${registry.nameOf(member)} did not reply in time`),
+      );
+      this.#pending.set(id, { member, timer, onAnswer });
+      this.send(member, { kind: 'request', service, id, request });
+    }
+  }
+
+  memberDown(down: number): void {
+    const cause = `${this.#options.registry.nameOf(down)} went down`;
+    for (const [id, { member }] of [...this.#pending]) if (member === down) this.#lose(id, cause);
+  }
+
+  /** Returns false if the message is invalid. */
+  onMessage(member: number, content: Buffer): boolean {
+    const message = readServiceMessage(content);
+    if (message === undefined) return false;
+    if (message.kind === 'answer') {
+      this.#onAnswer(member, message.id, message.answer);
+      return true;
+    }
+    const { service } = message;
+    const listener = this.#options.listenerOf(service);
+    if (message.kind === 'request') {
+      const respond: Respond = (answer) => this.send(member, { kind: 'answer', id: message.id, answer });
+      if (listener === undefined) respond(this.#lacking(selfNumber, service));
+      else listener.onRequest(member, message.request, respond);
+    } else if (listener !== undefined) listener.onNotice(member, message);
+    else if (message.kind === 'report') this.send(member, { kind: 'unknown', service });
+    return true;
+  }
+
+  #onAnswer(member: number, id: number, answer: ServiceAnswer): void {
+    const pending = this.#pending.get(id);
+    if (pending?.member !== member) return;
+    if (answer.kind !== 'later') this.#end(id, pending);
+    pending.onAnswer(answer);
+  }
+
+  #lose(id: number, cause: string): void {
+    const pending = this.#pending.get(id);
+    if (pending === undefined) return;
+    this.#end(id, pending);
+    pending.onAnswer({ kind: 'lost', cause });
+  }
+
+  #end(id: number, { timer }: Pending): void {
+    this.#pending.delete(id);
+    this.#options.timers.cancel(timer);
+  }
+
+  #lacking(member: number, service: string): ServiceAnswer {
+    return lackingError(this.#options.registry.nameOf(member), `the service ${service}`);
+  }
+}
+
+export function lackingError(node: string, what: string): ServiceAnswer {
+  const text = `UNAVAILABLE ${node} does not have ${what}; nothing was done. Start all members with the same --service.`;
+  return { kind: 'error', text };
+}

@@ -1,0 +1,97 @@
+/**
+ * The messages that services exchange between nodes. Each is one MessagePack value in a `service` link message.
+ * Partitions are given as partition IDs, and positions refer to the ring with the message's epoch.
+ */
+import * as z from 'zod';
+import { unpack } from '../protocol/packed.js';
+import { partitionIdEnd, ringSizeMax, ringSizeMin } from '../ring/index.js';
+
+const number = z.number();
+const text = z.string();
+const bytes = z.instanceof(Buffer);
+const encoded = z.union([text, bytes]);
+const partition = z.int().min(ringSizeMin).lt(partitionIdEnd);
+const positions = z.array(z.int().min(0).lt(ringSizeMax));
+
+const requestSchema = z.discriminatedUnion('kind', [
+  /** Runs a command. A quorum call names its vnode, and a plain call leaves that to the receiver. */
+  z.object({
+    kind: z.literal('call'),
+    name: text,
+    key: text,
+    args: z.array(bytes),
+    epoch: number,
+    /** How long the call has waited for a change of its key. */
+    waitedMs: number,
+    vnode: z.object({ partition, isPrimary: z.boolean() }).nullable(),
+  }),
+  /** Runs a query on one vnode, for the keys whose first replica is at one of `homes`. */
+  z.object({ kind: z.literal('query'), name: text, args: z.array(bytes), partition, homes: positions }),
+  /** Asks for a key's state in each of the member's vnodes. */
+  z.object({ kind: z.literal('read'), key: text }),
+  z.object({ kind: z.literal('merge'), records: z.array(z.tuple([partition, text, encoded])) }),
+]);
+
+const answerSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('reply'), reply: z.unknown() }),
+  z.object({ kind: z.literal('error'), text }),
+  /** Nothing was done, and the sender should find the vnode again. */
+  z.object({ kind: z.literal('again') }),
+  /** Another answer follows. The command has returned a promise, or else it waits for a change of its key. */
+  z.object({ kind: z.literal('later'), hasRun: z.boolean() }),
+  /** Null stands for a replica that lacks the key. */
+  z.object({ kind: z.literal('states'), states: z.array(encoded.nullable()), isComplete: z.boolean() }),
+  /** Lists the index and the error of each record that was not merged. */
+  z.object({ kind: z.literal('merged'), failures: z.array(z.tuple([number, text])) }),
+]);
+
+/** What a member still has to hand off or receive; see partition-status.ts. */
+const reportSchema = z.object({
+  epoch: number,
+  /** The view whose handover is complete, if any. */
+  view: number.nullable(),
+  /** Partitions whose new owner must wait for this member's keys. */
+  held: positions,
+  /** Partitions whose owner lacks keys that this member has, or that this member owns and has not filled. */
+  incomplete: positions,
+  /** Partitions for which this member wants everybody's keys, and the number of that request. */
+  wanted: positions,
+  serial: number,
+});
+
+const messageSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('request'), service: text, id: number, request: requestSchema }),
+  z.object({ kind: z.literal('answer'), id: number, answer: answerSchema }),
+  z.object({ kind: z.literal('report'), service: text, report: reportSchema }),
+  /** The reply to a report about a service that the sender does not run. */
+  z.object({ kind: z.literal('unknown'), service: text }),
+  z.object({
+    kind: z.literal('transfer'),
+    service: text,
+    transfer: z.object({
+      kind: number,
+      position: partition,
+      id: number,
+      incarnation: number,
+      content: bytes,
+    }),
+  }),
+]);
+
+export type ServiceMessage = z.output<typeof messageSchema>;
+export type ServiceRequest = z.output<typeof requestSchema>;
+export type RequestOf<Kind> = Extract<ServiceRequest, { kind: Kind }>;
+export type ServiceReport = z.output<typeof reportSchema>;
+export type ServiceAnswer = z.output<typeof answerSchema>;
+export type Respond = (answer: ServiceAnswer) => void;
+
+export const again: ServiceAnswer = { kind: 'again' };
+
+/** Returns undefined if the content is not a valid message. */
+export function readServiceMessage(content: Buffer): ServiceMessage | undefined {
+  try {
+    return messageSchema.safeParse(unpack(content)).data;
+  } catch {
+    return undefined;
+  }
+}
