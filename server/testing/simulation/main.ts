@@ -10,14 +10,19 @@ import { hideBin } from 'yargs/helpers';
 import { limitInlining } from '../../../platform/v8-flags.js';
 import { DefinedStorage, storageUid } from '../../extensions/defined-storage.js';
 import { loadStorage } from '../../extensions/load-extension.js';
-import { runPlanned } from './planned/planned-run.js';
-import { describePlannedSettings, drawPlannedSettings } from './planned/planned-settings.js';
+import { type OnLog, runPlanned } from './planned/planned-run.js';
+import {
+  describePlannedSettings,
+  drawPlannedSettings,
+  type PlannedSettings,
+} from './planned/planned-settings.js';
 import { explainFailure, explanationLines, parseReplay, withoutMargin } from './runs/replay.js';
 import { Report } from './runs/report.js';
-import { failuresOf, type RunResult } from './runs/run-result.js';
+import { failuresOf, type PlannedResult, type RunResult } from './runs/run-result.js';
 import { describeSettings, drawSettings, type RunSettings } from './runs/settings.js';
 import { simulate } from './runs/simulated-run.js';
 import { runScenario, type ScenarioResult } from './scenario.js';
+import { drawServiceSettings, runServices } from './services/service-run.js';
 
 const exit = { ok: 0, broken: 1, configuration: 3, interrupted: 130 } as const;
 const seedMax = 2 ** 47;
@@ -39,8 +44,9 @@ const given = await yargs(hideBin(process.argv))
     describe: 'Run random seeds for this wall-clock duration, for example 90s, 30m, 8h',
   })
   .option('only', {
-    choices: ['faults', 'planned'] as const,
-    describe: 'Do only one of the two runs of each seed: random faults, or planned changes without faults',
+    choices: ['faults', 'planned', 'services'] as const,
+    describe:
+      'Do only one of the runs of each seed: random faults, planned changes without faults, or services',
   })
   .option('minutes', { type: 'number', default: 1, describe: 'Simulated minutes of faults per seed' })
   .option('nodes', { type: 'number', describe: 'Number of nodes; derived from the seed by default' })
@@ -117,15 +123,22 @@ function* seeds(): Generator<number> {
 }
 
 function run(seed: number): void {
-  if (given.only !== 'planned') runFaults(seed);
-  if (given.only !== 'faults') runChanges(seed);
+  const { only } = given;
+  if (only === undefined || only === 'faults') runFaults(seed);
+  if (only === undefined || only === 'planned') runChanges('planned', drawPlannedSettings(seed), runPlanned);
+  if (only === undefined || only === 'services')
+    runChanges('services', drawServiceSettings(seed), runServices);
 }
 
-function runChanges(seed: number): void {
-  const drawn = drawPlannedSettings(seed);
+function runChanges<Settings extends PlannedSettings>(
+  name: string,
+  drawn: Settings,
+  runWith: (settings: Settings, onLog: OnLog) => PlannedResult,
+): void {
+  const { seed } = drawn;
   const settings = { ...drawn, members: given.nodes ?? drawn.members, ...engine };
   const { onLine } = tracing();
-  const result = runPlanned(settings, (node, { level: _, event, ...details }, atMs) =>
+  const result = runWith(settings, (node, { level: _, event, ...details }, atMs) =>
     onLine?.({ atMs, node, event, details }),
   );
   const { violations, changes, requests } = result;
@@ -133,12 +146,12 @@ function runChanges(seed: number): void {
   const verdict = violations.length === 0 ? withoutViolation : `${violations[0]!.id} BROKEN`;
   const made = `changes: ${changes.join(' ') || 'none'}`;
   say(
-    `seed ${seed}, planned: ${verdict}, ${requests} requests; ${describePlannedSettings(settings)}; ${made}`,
+    `seed ${seed}, ${name}: ${verdict}, ${requests} requests; ${describePlannedSettings(settings)}; ${made}`,
   );
   report.addPlanned(seed, result);
   if (violations.length === 0) return;
   const flags = `${given.nodes === undefined ? '' : ` --nodes ${given.nodes}`}${storageFlag()}`;
-  const again = `npm run sim -- --seed ${seed} --only planned${flags} --trace`;
+  const again = `npm run sim -- --seed ${seed} --only ${name}${flags} --trace`;
   const broken = violations.map(({ id, message, atMs }) => ({ invariant: id, message, atMs }));
   report.failures.push({ seed, broken, again });
   for (const { invariant, message } of broken) say(`  ${invariant}: ${message}`);

@@ -12,6 +12,7 @@ import { addressText, type ClusterState, createFormedState } from '../../../memb
 import { RkvNode } from '../../../node/index.js';
 import type { LinkTimes, MembershipTimes, NodeLimits } from '../../../node-options.js';
 import { type NodeName, nodeName, type Ring } from '../../../ring/index.js';
+import type { Service } from '../../../services/service.js';
 import { MemoryStorage, type Storage } from '../../../storage/index.js';
 import type { HandoffLimits } from '../../../transfer/transfer-throttle.js';
 import type { VnodeCommands } from '../../../vnode/index.js';
@@ -23,6 +24,7 @@ import { Scheduler } from './scheduler.js';
 import { SimulatedClient } from './simulated-client.js';
 import { eventTag, machineAt, SimulatedMachine } from './simulated-machine.js';
 import { type NetworkTimes, networkTimesDefault, SimulatedNetwork } from './simulated-network.js';
+import { SimulatedServiceDisks } from './simulated-service-disks.js';
 import { TrueCluster } from './true-cluster.js';
 
 export interface SimulatedClusterOptions {
@@ -51,10 +53,11 @@ export interface SimulatedClusterOptions {
   readonly createMemory?: ((partition: number, node: string) => Storage) | undefined;
   /** User-defined vnode commands. */
   readonly vnodeCommands?: VnodeCommands;
+  readonly services?: readonly Service[];
   /** Overrides settings for the next start of one node. */
   readonly settingsOf?: (
     node: number,
-  ) => Pick<SimulatedClusterOptions, 'quorum' | 'consistency' | 'vnodeCommands'>;
+  ) => Pick<SimulatedClusterOptions, 'quorum' | 'consistency' | 'vnodeCommands' | 'services'>;
   /** Wraps each storage that a node creates, to observe its writes. */
   readonly wrapStorage?: (storage: Storage, node: number, partition: number) => Storage;
   /** Called when a node loses data. */
@@ -84,6 +87,7 @@ export class SimulatedCluster {
   readonly truth: TrueCluster;
   readonly #options: SimulatedClusterOptions;
   readonly #nodeRandom: RandomStream;
+  readonly #serviceDisks = new SimulatedServiceDisks();
   /** The exit listeners of each node. */
   readonly #endListeners: (() => void)[][];
 
@@ -212,6 +216,8 @@ export class SimulatedCluster {
       else machine.later(tickMs, eventTag.tick, () => until(isDone, next, endMs));
     };
     const exit = () => {
+      const [failure] = node.closeServices();
+      if (failure !== undefined) throw failure;
       this.#end(number, (disk) => disk?.close(node.latestVersionMs), this.disks.length === 0);
       done();
     };
@@ -224,6 +230,7 @@ export class SimulatedCluster {
   /** Like `crash`, but also erases the disk. */
   wipe(number: number): boolean {
     if (this.machines[number]!.node !== undefined) this.truth.forget(number);
+    this.#serviceDisks.wipe(number);
     return this.#end(number, (disk) => disk?.wipe(), true);
   }
 
@@ -268,6 +275,7 @@ export class SimulatedCluster {
     if (losesDisk) {
       this.truth.forget(number);
       this.disks[number]?.wipe();
+      this.#serviceDisks.wipe(number);
     }
     this.restart(number, this.truth.state);
   }
@@ -278,7 +286,7 @@ export class SimulatedCluster {
     assert(machine.node === undefined, `node ${number} does not run`);
     const options = { ...this.#options, ...this.#options.settingsOf?.(number) };
     const { quorum = { n: 3, r: 2, w: 2 }, limits, linkTimes, membershipTimes, wrapStorage } = options;
-    const { consistency, coverageLimits, handoffLimits, vnodeCommands } = options;
+    const { consistency, coverageLimits, handoffLimits, vnodeCommands, services } = options;
     const { createMemory = () => new MemoryStorage() } = this.#options;
     const disk = this.disks[number];
     disk?.begin(machine.wallMs);
@@ -315,6 +323,8 @@ export class SimulatedCluster {
         fetchJoinOffer: ({ port }, done) => this.#fetchJoinOffer(machine, machineAt(port), done),
         ...(this.#options.access === undefined ? {} : { access: this.#options.access }),
         vnodeCommands,
+        services,
+        serviceDisk: disk && ((service) => this.#serviceDisks.of(number, service)),
         requestFlush: () => this.#flushSoon(machine),
         log: (event) => this.#log(number, event),
       },

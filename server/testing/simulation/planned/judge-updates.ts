@@ -3,7 +3,7 @@
  * order, so the places must be 1, 2, 3 and so on, in an order that agrees with real time and with each pipeline.
  */
 import type { Violation } from '../runs/run-result.js';
-import type { RecordedRequest } from './contended-load.js';
+import type { RecordedRequest } from './client-load.js';
 
 /** Returns the earliest violation of each invariant. */
 export function judgeUpdates(requests: readonly RecordedRequest[]): Violation[] {
@@ -62,7 +62,7 @@ function wrongPlace(updates: readonly RecordedRequest[]): Violation | undefined 
   return undefined;
 }
 
-function violation(id: string, request: RecordedRequest, why: string): Violation {
+export function violation(id: string, request: RecordedRequest, why: string): Violation {
   return { id, message: `${textOf(request)}, ${why}`, atMs: request.returnMs, notPromised: undefined };
 }
 

@@ -33,8 +33,25 @@ export class PlannedChanges {
     });
   }
 
-  /** Makes a change and waits until it is complete. Returns false if the change is impossible right now. */
-  make(kind: ChangeKind): boolean {
+  get members(): number[] {
+    return [...this.#members];
+  }
+
+  /** The node that the next join or replacement adds. It has the cluster's ring size. */
+  nextSpare(): number {
+    const cluster = this.#cluster;
+    const spare = this.#nextSpare;
+    // A new node adopts the cluster's ring size only with `--join`.
+    if (cluster.ring.ringSize !== cluster.node(spare).ring.ringSize)
+      cluster.restartAlone(spare, cluster.ring.ringSize);
+    return spare;
+  }
+
+  /**
+   * Makes a change and waits until it is complete. Returns false if the change is impossible right now.
+   * `meanwhile` is called once a change of the ring has been committed.
+   */
+  make(kind: ChangeKind, meanwhile?: () => void): boolean {
     const cluster = this.#cluster;
     const member = this.#random.pick([...this.#members]);
     if (kind === 'restart' || kind === 'new-disk') return this.#restartAll(kind === 'new-disk');
@@ -48,6 +65,7 @@ export class PlannedChanges {
     } else this.#ask('RKV.REPLACE', cluster.nameOf(member), cluster.nameOf(this.#stageJoin(member)));
     this.#ask('RKV.PLAN');
     this.#ask('RKV.COMMIT');
+    meanwhile?.();
     if (kind === 'leave' || kind === 'replace') {
       cluster.runUntil(`the end of the ${kind}`, () => !cluster.truth.isIn(member), changeMsMax);
       this.#members.delete(member);
@@ -69,10 +87,8 @@ export class PlannedChanges {
   /** Returns the number of the new node. */
   #stageJoin(target: number): number {
     const cluster = this.#cluster;
-    const spare = this.#nextSpare++;
-    // A new node adopts the cluster's ring size only with `--join`.
-    if (cluster.ring.ringSize !== cluster.node(spare).ring.ringSize)
-      cluster.restartAlone(spare, cluster.ring.ringSize);
+    const spare = this.nextSpare();
+    this.#nextSpare++;
     expectSuccess(admin(cluster, spare, 'RKV.JOIN', cluster.placeOf(target)));
     this.#members.add(spare);
     return spare;

@@ -5,7 +5,8 @@
 import { RandomStream } from '../cluster/random-stream.js';
 import { SimulatedCluster, type SimulatedClusterOptions } from '../cluster/simulated-cluster.js';
 import type { PlannedResult, Violation } from '../runs/run-result.js';
-import { ContendedLoad, countingCommands } from './contended-load.js';
+import { ClientLoad } from './client-load.js';
+import { contendedScript, countingCommands, lastUpdates } from './contended-load.js';
 import { judgeUpdates } from './judge-updates.js';
 import { PlannedChanges } from './planned-changes.js';
 import type { ChangeKind, PlannedSettings } from './planned-settings.js';
@@ -14,46 +15,65 @@ import type { ChangeKind, PlannedSettings } from './planned-settings.js';
 const calmMs = 200;
 const slowLinkMsMax = 40;
 
-export function runPlanned(
-  settings: PlannedSettings,
-  onLog: NonNullable<SimulatedClusterOptions['onLog']> = () => {},
-): PlannedResult {
-  const { seed, members, ringSize, quorum, consistency, network, storage, syncMs } = settings;
+export type OnLog = NonNullable<SimulatedClusterOptions['onLog']>;
+
+export function runPlanned(settings: PlannedSettings, onLog: OnLog = () => {}): PlannedResult {
+  const { seed, quorum } = settings;
   const random = new RandomStream(seed, 'planned run');
+  const { cluster, operator } = settledCluster(settings, random, { vnodeCommands: countingCommands, onLog });
+  const options = {
+    cluster,
+    random: random.fork('load'),
+    seesPlainWrites: quorum.r + quorum.w > quorum.n,
+    scans: quorum.w > 1,
+  };
+  const load = new ClientLoad({
+    readyMembers: () => operator.readyMembers(),
+    scriptOf: (client) => contendedScript(client, options),
+    ...options,
+  });
+  const changes: ChangeKind[] = [];
+  const violations = violationsOf(cluster, () => {
+    cluster.run(calmMs);
+    for (const kind of settings.changes) if (operator.make(kind)) changes.push(kind);
+    cluster.run(calmMs);
+    load.finish();
+    load.ask(lastUpdates(load.requests));
+    return judgeUpdates(load.requests);
+  });
+  return { violations, changes, requests: load.requests.length, simulatedMs: cluster.nowMs };
+}
+
+/** Starts a cluster with a spare node for each join, and waits until it is ready. */
+export function settledCluster(
+  settings: PlannedSettings,
+  random: RandomStream,
+  more: Pick<SimulatedClusterOptions, 'vnodeCommands' | 'services' | 'onLog'>,
+): { cluster: SimulatedCluster; operator: PlannedChanges } {
+  const { seed, members, ringSize, quorum, consistency, network, storage, syncMs } = settings;
   const syncs = random.fork('syncs');
   const cluster = new SimulatedCluster({
     nodes: members + settings.changes.filter((kind) => kind === 'join' || kind === 'replace').length,
     ...{ members, seed, ringSize, quorum, consistency, network },
     handoffLimits: settings.handoff,
-    vnodeCommands: countingCommands,
     ...(storage === 'disk' && { syncMs: () => syncs.between(0.5, 1.5) * syncMs }),
     createMemory: settings.createMemory,
-    onLog,
+    ...more,
   });
   slowLinks(cluster, settings, random.fork('links'));
   const operator = new PlannedChanges(cluster, settings, random.fork('operator'));
   operator.settle();
-  const load = new ContendedLoad({
-    cluster,
-    random: random.fork('load'),
-    readyMembers: () => operator.readyMembers(),
-    seesPlainWrites: quorum.r + quorum.w > quorum.n,
-    scans: quorum.w > 1,
-  });
-  const changes: ChangeKind[] = [];
-  const stuck: Violation[] = [];
+  return { cluster, operator };
+}
+
+/** A run that gets stuck is not judged, because updates that are still in flight would look like gaps. */
+export function violationsOf(cluster: SimulatedCluster, runAndJudge: () => Violation[]): Violation[] {
   try {
-    cluster.run(calmMs);
-    for (const kind of settings.changes) if (operator.make(kind)) changes.push(kind);
-    cluster.run(calmMs);
-    load.finish();
+    return runAndJudge();
   } catch (error) {
     const message = `the run did not finish: ${(error as Error).message}`;
-    stuck.push({ id: 'I27', message, atMs: cluster.nowMs, notPromised: undefined });
+    return [{ id: 'I27', message, atMs: cluster.nowMs, notPromised: undefined }];
   }
-  // Updates that are still in flight would look like gaps.
-  const violations = stuck.length > 0 ? stuck : judgeUpdates(load.requests);
-  return { violations, changes, requests: load.requests.length, simulatedMs: cluster.nowMs };
 }
 
 function slowLinks(cluster: SimulatedCluster, settings: PlannedSettings, random: RandomStream): void {

@@ -1,0 +1,89 @@
+/**
+ * What the clients of a service run send. Every ADD has a new ID. A key's name says how it is used:
+ *
+ *   many-…, one-…    plain ADDs of that service, whose replies are their places in the key's order
+ *   one-queue…       plain ADDs and TAKEs
+ *   one-quorum…      quorum ADDs
+ *   …-brought…       ADDs on a node before it joins
+ */
+import type { RandomStream } from '../cluster/random-stream.js';
+import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
+import type { RecordedRequest, Script, Step } from '../planned/client-load.js';
+
+/** Keys change this often, which keeps their lists short and covers the whole ring. */
+const keyLifeMs = 400;
+
+interface ServiceLoadOptions {
+  readonly cluster: SimulatedCluster;
+  readonly random: RandomStream;
+  /** The services to call. */
+  readonly services: readonly string[];
+  /** The n of quorum calls, or 0 for none. */
+  readonly quorumN: number;
+}
+
+/** A request without any RKV.QUORUM before it. */
+export function callOf({ words }: Pick<RecordedRequest, 'words'>): {
+  service: string;
+  verb: string;
+  key: string;
+  id: string;
+} {
+  const [name = '', key = '', id = ''] = words[0] === 'RKV.QUORUM' ? words.slice(4) : words;
+  const [service = '', verb = ''] = name.split('.');
+  return { service, verb, key, id };
+}
+
+export class ServiceLoad {
+  readonly #options: ServiceLoadOptions;
+  #ids = 0;
+
+  constructor(options: ServiceLoadOptions) {
+    this.#options = options;
+  }
+
+  *script(): Script {
+    const { cluster, random, services, quorumN } = this.#options;
+    for (;;) {
+      const service = random.pick(services);
+      const period = Math.floor(cluster.nowMs / keyLifeMs);
+      const key = `${service}-${period}-${random.below(4)}`;
+      const queue = `one-queue${random.below(6)}`;
+      const choice = random.fraction();
+      if (choice < 0.02) yield [{ words: [`${service}.sizes`] }];
+      else if (choice < 0.15) yield [{ words: [`${service}.get`, key] }];
+      else if (choice < 0.25) yield [this.#add(key), this.#add(key), { words: [`${service}.get`, key] }];
+      else if (choice < 0.55 || service === 'many') yield [this.#add(key)];
+      else if (choice < 0.7) yield [this.#add(queue)];
+      else if (choice < 0.87) yield [{ words: ['one.take', queue] }];
+      else if (quorumN > 0) yield [this.#onEach(this.#add(`one-quorum${period}-${random.below(3)}`))];
+    }
+  }
+
+  /** The keys that a node has of its own when it joins. Several nodes bring the same ones. */
+  brought(): Step[] {
+    return this.#options.services.flatMap((service) =>
+      Array.from({ length: 20 }, (_, i) => this.#add(`${service}-brought${i}`)),
+    );
+  }
+
+  /** Reads every key, and runs each service's query. */
+  last(requests: readonly RecordedRequest[]): Step[] {
+    const keys = new Set(requests.map(callOf).flatMap(({ verb, key }) => (verb === 'add' ? key : [])));
+    const gets = Array.from(keys, (key): Step => {
+      const get = { words: [`${key.split('-')[0]}.get`, key] };
+      return key.includes('quorum') ? this.#onEach(get) : get;
+    });
+    // The queries go first, because a read would repair what they should find.
+    return [...this.#options.services.map((service) => ({ words: [`${service}.sizes`] })), ...gets];
+  }
+
+  #add(key: string): Step {
+    return { words: [`${key.split('-')[0]}.add`, key, `${++this.#ids}`] };
+  }
+
+  #onEach({ words }: Step): Step {
+    const n = `${this.#options.quorumN}`;
+    return { words: ['RKV.QUORUM', n, n, '5000', ...words] };
+  }
+}
