@@ -3,106 +3,18 @@
  * upgrade, and a restart with an empty disk. Runs the compiled output.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { afterEach, expect, it } from 'vitest';
 import { RkvClient } from '../client/index.js';
-import { freePort, LaunchedServer } from '../testing/launched-server.js';
+import { cleanUp, formCluster, type Member, newMember, temporaryFolder } from '../testing/cluster-member.js';
 import { until } from '../testing/test-server.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-const present = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 
-const endings: (() => Promise<unknown> | unknown)[] = [];
-afterEach(async () => {
-  for (const end of endings.splice(0).reverse()) await end();
-});
-
-function temporaryFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'rkv-restarts-'));
-  endings.push(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
-
-/** A member that always starts with the same command. */
-class Member {
-  readonly name: string;
-  readonly directory: string;
-  readonly #ports: readonly [client: number, link: number, metrics: number];
-  #server: LaunchedServer | undefined;
-  #clients: RkvClient[] = [];
-
-  constructor(number: number, folder: string, ports: readonly [number, number, number]) {
-    this.name = `node${number}@127.0.0.1`;
-    this.directory = join(folder, `node${number}`);
-    this.#ports = ports;
-  }
-
-  get port(): number {
-    return this.#ports[0];
-  }
-
-  get output(): string {
-    return this.#server!.output;
-  }
-
-  async start(main = present): Promise<void> {
-    const [port, link, metrics] = this.#ports;
-    const flags = ['--name', this.name, '--link-port', link, '--metrics-port', metrics, '--ring-size', 16];
-    this.#server = new LaunchedServer({
-      port,
-      main,
-      flags: [...flags.map(String), '--data-dir', this.directory, '--durability', 'os'],
-    });
-    endings.push(() => this.stop('SIGKILL'));
-    await this.#server.untilServing(60_000);
-  }
-
-  async stop(signal: NodeJS.Signals): Promise<void> {
-    // Clients that disconnect as soon as shutdown starts must not shorten it.
-    for (const client of this.#clients.splice(0)) client.close();
-    await this.#server?.end(signal);
-  }
-
-  async client(): Promise<RkvClient> {
-    const client = await RkvClient.connect({ host: '127.0.0.1', port: this.port });
-    this.#clients.push(client);
-    return client;
-  }
-
-  async isReady(): Promise<boolean> {
-    const url = `http://127.0.0.1:${this.#ports[2]}/health/ready`;
-    return await fetch(url).then(
-      ({ ok }) => ok,
-      () => false,
-    );
-  }
-}
-
-/** Starts a three-member cluster, on the current version by default. */
-async function cluster(main?: string): Promise<readonly [Member, Member, Member]> {
-  const folder = temporaryFolder();
-  const members: Member[] = [];
-  for (const number of [1, 2, 3])
-    members.push(new Member(number, folder, [await freePort(), await freePort(), await freePort()]));
-  const [first, ...others] = members as [Member, Member, Member];
-  await Promise.all(members.map((member) => member.start(main)));
-  for (const other of others) {
-    const reply = await (await other.client()).administer('join', `127.0.0.1:${first.port}`);
-    expect(reply.text).toContain('Success');
-  }
-  const client = await first.client();
-  await until('the plan', async () => (await client.administer('plan')).isOk);
-  expect((await client.administer('commit')).isOk).toBe(true);
-  await until('nothing moves', async () => (await client.administer('transfers')).text.startsWith('No '));
-  await until('all are valid', async () =>
-    (await client.administer('ring-status')).text.includes('No pending'),
-  );
-  return [first, ...others];
-}
+afterEach(cleanUp);
 
 /** Writes and reads through ready members until `stop`. Returns the failures. */
 function load(
@@ -166,7 +78,7 @@ function load(
 }
 
 it('a rolling restart that follows the health checks has no errors or stale reads', async () => {
-  const members = await cluster();
+  const members = await formCluster();
   const stop = load(members);
   for (const member of members) {
     await member.stop('SIGTERM');
@@ -217,9 +129,9 @@ function count(members: readonly Member[]): () => Promise<{ errors: string[]; re
 }
 
 it('counters stay exact, without any error, through a join, a resize, a rolling restart and a leave', async () => {
-  const members = await cluster();
+  const members = await formCluster();
   const [first] = members;
-  const added = new Member(4, temporaryFolder(), [await freePort(), await freePort(), await freePort()]);
+  const added = await newMember(4);
   await added.start();
   await (await added.client()).administer('join', `127.0.0.1:${first.port}`);
   const stop = count([...members, added]);
@@ -257,7 +169,7 @@ it('counters stay exact, without any error, through a join, a resize, a rolling 
 });
 
 it('a member that lost its disk never replies as an empty cluster, and is repaired', async () => {
-  const [first, , lost] = await cluster();
+  const [first, , lost] = await formCluster();
   const client = await first.client();
   for (let i = 0; i < 100; i++) await client.put(`k${i}`, 'v');
   await lost.stop('SIGKILL');
@@ -312,7 +224,7 @@ function oldVersion(old: string): string {
 it.skipIf(!hasOld).each(oldCommits)(
   `members of commit %s and of this version serve together, and are upgraded one by one${hasOld ? '' : " (skipped: this clone's history lacks it; git fetch --unshallow brings it)"}`,
   async (old) => {
-    const members = await cluster(oldVersion(old));
+    const members = await formCluster({ main: oldVersion(old) });
     let round = 0;
     /** Each member writes, then reads what all members wrote. */
     const exchange = async () => {

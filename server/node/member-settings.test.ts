@@ -1,5 +1,6 @@
 /** Settings that must agree across members, at a join and at a restart. */
 import { describe, expect, it } from 'vitest';
+import { checkedService } from '../extensions/service-definition.js';
 import { admin } from '../testing/simulation/cluster/operators.js';
 import {
   SimulatedCluster,
@@ -9,6 +10,8 @@ import {
 type Settings = ReturnType<NonNullable<SimulatedClusterOptions['settingsOf']>>;
 
 const vnodeCommands = new Map([['counter.add', { run: () => ({ reply: 1 }) }]]);
+
+const services = [checkedService({ name: 'kv', commands: { ping: () => 'pong' } }, 'test')];
 
 function joinWith(settings: Settings): string {
   const settingsOf = (node: number) => (node === 3 ? settings : {});
@@ -23,6 +26,7 @@ describe('a node with other settings', () => {
     [{ quorum: { n: 3, r: 3, w: 1 } }, '--w 2, but this node with --w 1'],
     [{ quorum: { n: 3, r: 1, w: 2 } }, '--r 2, but this node with --r 1'],
     [{ vnodeCommands }, 'no --vnode, but this node with a --vnode that defines COUNTER.ADD'],
+    [{ services }, 'no --service, but this node with a --service that defines KV.PING (replicas: 1)'],
   ])('cannot join: %j', (settings, difference) => {
     expect(joinWith(settings)).toBe(
       `ERR Failed: 'node1@127.0.0.1' runs with ${difference}. Start this node with the same settings as the cluster`,

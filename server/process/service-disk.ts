@@ -33,7 +33,6 @@ import { syncFolder } from './saved-ring.js';
 
 const header = Buffer.from('rkv service snapshot 1\n');
 const blockBytesMax = 64 * 1024 * 1024;
-const removedSuffix = '.removed';
 
 const vnodeSchema = z.object({
   name: z.string().regex(/^[0-9]+-[0-9a-z]+$/),
@@ -41,7 +40,7 @@ const vnodeSchema = z.object({
   role: z.enum(vnodeRoles),
   clusterId: z.string(),
   hasFolder: z.boolean(),
-  isComplete: z.boolean(),
+  completeIn: z.number(),
 });
 const blockSchema = z.object({
   vnode: vnodeSchema,
@@ -70,7 +69,7 @@ export class ServiceFiles implements ServiceDisk {
     if (existsSync(this.#snapshot)) yield* readSnapshot(this.#snapshot);
     for (const name of readdirSync(this.#folder)) {
       const path = join(this.#folder, name);
-      if (name.endsWith(removedSuffix)) rmSync(path, { recursive: true, force: true });
+      if (/^(snapshot|[0-9]+-[0-9a-z]+)\.removed$/.test(name)) rmSync(path, { recursive: true, force: true });
       else if (/^[0-9]+-[0-9a-z]+\.json$/.test(name)) yield { vnode: readVnode(path), keys: [] };
     }
   }
@@ -119,9 +118,9 @@ export class ServiceFiles implements ServiceDisk {
   /** Deleting many or large files would block the event loop. Whatever is left over goes at the next start. */
   #remove(path: string): void {
     if (!existsSync(path)) return;
-    renameSync(path, `${path}${removedSuffix}`);
+    renameSync(path, `${path}.removed`);
     syncFolder(this.#folder);
-    rm(`${path}${removedSuffix}`, { recursive: true, force: true }).catch(() => {});
+    rm(`${path}.removed`, { recursive: true, force: true }).catch(() => {});
   }
 }
 

@@ -228,6 +228,12 @@ const message: fc.Arbitrary<Message> = fc.oneof(
       write: (writer) => writer.settings(text),
     }),
   ),
+  fc.uint8Array().map(
+    (content): Message => ({
+      told: { kind: messageKind.service, key: Buffer.from(content).toString('hex') },
+      write: (writer) => writer.service(Buffer.from(content)),
+    }),
+  ),
   fc.tuple(ref, fc.string({ unit: 'grapheme' }), fc.boolean()).map(
     ([to, text, isAsk]): Message => ({
       told: { kind: isAsk ? messageKind.peerRequest : messageKind.peerReply, ...to, text },
@@ -283,6 +289,8 @@ function tell(read: LinkMessage): Told {
       return { kind, handover: read.handover };
     case messageKind.settings:
       return { kind, text: read.text };
+    case messageKind.service:
+      return { kind, key: keyText };
     case messageKind.gossip:
       return { kind, digest: read.digest, delta: read.delta };
     case messageKind.peerRequest:

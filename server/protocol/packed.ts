@@ -1,7 +1,12 @@
 /** MessagePack, as services use it between nodes, on disk and for typed replies. */
 import { Packr } from 'msgpackr';
 
-const packr = new Packr({ useRecords: false, mapsAsObjects: true, variableMapSize: true, copyBuffers: true });
+const packr = new Packr({
+  useRecords: false,
+  mapsAsObjects: true,
+  variableMapSize: true,
+  copyBuffers: true,
+});
 
 export function pack(value: unknown): Buffer {
   return packr.pack(value);

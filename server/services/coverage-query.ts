@@ -1,7 +1,6 @@
 /**
  * Runs a query on a set of vnodes that covers every key exactly once. Each ring position is assigned to the first
- * of its replicas that is complete. That is normally the vnode that runs the position's commands, so the query
- * sees every acknowledged write.
+ * of its replicas that is complete, which is normally the vnode that runs the position's commands.
  *
  * Invariant: the reply combines the results of one whole plan. If any vnode of a plan is no longer complete, the
  * query starts again.
@@ -31,11 +30,27 @@ export class CoverageQuery {
     this.#deadlineMs = options.context.environment.nowMs() + options.context.limits.requestTimeoutMs;
   }
 
+  /** A write is acknowledged before all replicas have it, so the members first finish the writes in progress. */
   start(): void {
+    const { service, members, registry, messages, limits } = this.#options.context;
+    const writers = service.replicas === 1 ? [] : members().filter((member) => registry.isUp[member] === 1);
+    let open = writers.length;
+    if (open === 0) this.#plan();
+    for (const member of writers)
+      messages.request(
+        { member, service: service.name, timeoutMs: limits.requestTimeoutMs },
+        { kind: 'sync' },
+        () => {
+          if (--open === 0) this.#plan();
+        },
+      );
+  }
+
+  #plan(): void {
     const { context, status, caller } = this.#options;
     const { served, service, registry } = context;
-    const { ringSize, owners } = served.current;
-    const cause = served.closedBecause ?? caller.whyCancelled();
+    const { ringSize, owners, epoch } = served.current;
+    const cause = epoch === 0 ? served.closedBecause : caller.whyCancelled();
     if (cause !== undefined) {
       caller.done(unavailable(cause));
       return;

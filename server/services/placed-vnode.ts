@@ -44,7 +44,7 @@ export class PlacedVnode {
     this.#host = host;
     this.partition = given.partition;
     this.serial = randomPart();
-    this.#saved = { name: `${partition}-${id}`, hasFolder: false, ...given, isComplete: false };
+    this.#saved = { name: `${partition}-${id}`, hasFolder: false, ...given, completeIn: 0 };
     this.hosted = new HostedVnode(service, given.partition, {
       id,
       node,

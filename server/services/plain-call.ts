@@ -64,7 +64,7 @@ export class PlainCall {
   start(): void {
     const { service, served, registry, router } = this.#context;
     const { key } = this.#invocation;
-    if (served.closedBecause !== undefined) this.#caller.done(unavailable(served.closedBecause));
+    if (served.current.epoch === 0) this.#caller.done(unavailable(served.closedBecause!));
     else if (service.replicas === 1) {
       const owner = served.current.owners[homeOf(key, served.current.placement)]!;
       if (registry.takesRequests[owner] === 1) this.#send(owner);

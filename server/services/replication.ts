@@ -62,7 +62,8 @@ export class Replication {
   readonly #options: ReplicationOptions;
   #unsent = new Map<PlacedVnode, Map<string, Write>>();
   #retries = new Set<Write>();
-  #batchesOpen = 0;
+  /** The batches that wait for an answer, each with the callbacks of `whenSent`. */
+  readonly #open = new Set<(() => void)[]>();
   /** The keys that each member has sent lately, in the current and the previous period. */
   #recent = [new Map<number, Set<string>>(), new Map<number, Set<string>>()] as const;
   #rotatedMs = 0;
@@ -73,7 +74,7 @@ export class Replication {
   }
 
   get isIdle(): boolean {
-    return this.#unsent.size + this.#retries.size + this.#batchesOpen === 0;
+    return this.#unsent.size + this.#retries.size + this.#open.size === 0;
   }
 
   /** Returns why a write of a key cannot reach its quorum, if it cannot. */
@@ -105,6 +106,16 @@ export class Replication {
       this.#unsent.set(vnode, writes.set(key, write));
     }
     if (done !== undefined) write.waiting.push(done);
+  }
+
+  /** Calls `done` once every batch that has been sent so far has its answer. */
+  whenSent(done: () => void): void {
+    let left = this.#open.size;
+    if (left === 0) done();
+    for (const callbacks of this.#open)
+      callbacks.push(() => {
+        if (--left === 0) done();
+      });
   }
 
   flush(): void {
@@ -229,9 +240,11 @@ export class Replication {
 
   #send(member: number, { records, writes }: Batch): void {
     const { registry, environment } = this.#options.context;
-    this.#batchesOpen++;
+    const onAnswered: (() => void)[] = [];
+    this.#open.add(onAnswered);
     this.#request(member, { kind: 'merge', records }, (answer) => {
-      this.#batchesOpen--;
+      this.#open.delete(onAnswered);
+      for (const callback of onAnswered) callback();
       const failures = new Map(answer.kind === 'merged' ? answer.failures : []);
       // A fallback takes the place of a member that has gone down.
       const retries = answer.kind === 'lost' && registry.takesRequests[member] !== 1;

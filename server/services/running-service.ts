@@ -85,7 +85,8 @@ export class RunningService implements ServiceListener {
     if (request.kind === 'call') this.#server.onCall(request, respond);
     else if (request.kind === 'query') this.#server.onQuery(request, respond);
     else if (request.kind === 'merge') respond(this.#replication.onMerge(member, request));
-    else respond(this.#read(request));
+    else if (request.kind === 'read') respond(this.#read(request));
+    else this.#replication.whenSent(() => respond({ kind: 'reply', reply: null }));
   }
 
   onNotice(member: number, notice: Notice): void {

@@ -29,6 +29,8 @@ const requestSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('query'), name: text, args: z.array(bytes), partition, homes: positions }),
   /** Asks for a key's state in each of the member's vnodes. */
   z.object({ kind: z.literal('read'), key: text }),
+  /** Asks for a reply once the member's writes so far have reached all their replicas. */
+  z.object({ kind: z.literal('sync') }),
   z.object({ kind: z.literal('merge'), records: z.array(z.tuple([partition, text, encoded])) }),
 ]);
 

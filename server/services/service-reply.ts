@@ -2,6 +2,7 @@
 import { reasonOf } from '../../platform/rkv-error.js';
 import { failureText, maybeDone, notDone, tooManyRequests } from '../coordinator/request-failure.js';
 import type { ReplyWriter } from '../protocol/index.js';
+import { ServerError } from '../server-error.js';
 import { callBytesMax } from '../vnode/index.js';
 
 /** The result of a call. An error's text is a whole error reply, such as `ERR no such job`. */
@@ -9,6 +10,8 @@ export type CallOutcome =
   | { readonly kind: 'reply'; readonly reply: unknown }
   | { readonly kind: 'error'; readonly text: string };
 
+/** The MessagePack library gives these fields a meaning of its own. */
+const reservedFields = ['__proto__', 'toJSON'];
 const depthMax = 64;
 const errorLengthMax = 1000;
 /** An upper bound on what a value takes in a message, besides its text or bytes. */
@@ -16,6 +19,9 @@ const valueBytes = 9;
 
 /** Returns the error reply for an exception in a service's function. */
 export function thrownOutcome(error: unknown): CallOutcome {
+  // A command that fails because of its own uncertain call may have had that call's effect.
+  if (error instanceof ServerError && error.message.startsWith('UNCERTAIN '))
+    return { kind: 'error', text: error.message };
   return { kind: 'error', text: `ERR ${reasonOf(error).slice(0, errorLengthMax)}` };
 }
 
@@ -57,6 +63,8 @@ function copyOf(value: unknown, depth: number, budget: { leftBytes: number }): u
   if (depth === depthMax) throw new Error(`the reply is circular, or is nested more than ${depthMax} deep`);
   const copy = (inner: unknown) => copyOf(inner, depth + 1, budget);
   if (Array.isArray(value)) return Array.from(value, copy);
+  const reserved = reservedFields.find((field) => Object.hasOwn(value, field));
+  if (reserved !== undefined) throw new Error(`an object in a reply must not have the field ${reserved}`);
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === Object.prototype || prototype === null)
     return Object.fromEntries(Object.entries(value).map(([name, inner]) => [copy(name), copy(inner)]));

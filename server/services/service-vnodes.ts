@@ -133,12 +133,14 @@ export class ServiceVnodes {
 
   /** Restores the vnodes from the data directory. Throws if that fails, and then changes nothing on disk. */
   load(): void {
-    const { disk } = this.#host;
+    const { disk, context } = this.#host;
     const loaded = new Map<string, PlacedVnode>();
     for (const { vnode: saved, keys } of disk?.load() ?? []) {
       const vnode = loaded.get(saved.name) ?? new PlacedVnode(this.#host, saved);
       loaded.set(saved.name, vnode);
-      if (saved.isComplete) this.restored.add(saved.partition);
+      // If the node has run without the service since, the vnode has missed writes.
+      if (saved.completeIn > 0 && saved.completeIn === context.incarnation - 1)
+        this.restored.add(saved.partition);
       for (const [key, data] of keys) vnode.hosted.merge(key, data);
     }
     for (const vnode of loaded.values()) {
@@ -197,10 +199,8 @@ export class ServiceVnodes {
         yield { vnode: vnode.saved, keys };
         [keys, sizeBytes] = [[], 0];
       }
-      yield {
-        vnode: { ...vnode.saved, isComplete: failures.length === failuresBefore && isComplete(vnode) },
-        keys,
-      };
+      const hasAll = failures.length === failuresBefore && isComplete(vnode);
+      yield { vnode: { ...vnode.saved, completeIn: hasAll ? this.#host.context.incarnation : 0 }, keys };
     }
   }
 

@@ -173,8 +173,8 @@ export interface SavedVnode {
   readonly role: VnodeRole;
   readonly clusterId: string;
   readonly hasFolder: boolean;
-  /** Whether the vnode had all of its partition's keys at a graceful shutdown. */
-  readonly isComplete: boolean;
+  /** The incarnation of the node that saved the vnode with all of its partition's keys, or else 0. */
+  readonly completeIn: number;
 }
 
 /** Some of a vnode's keys. A vnode has at least one batch, which may be empty. */

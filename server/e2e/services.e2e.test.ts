@@ -1,0 +1,228 @@
+/** The counter of `rkv new service` and the guide's queue on real processes, through changes and crashes. */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterEach, expect, it } from 'vitest';
+import { RkvClient } from '../client/index.js';
+import {
+  cleanUp,
+  commit,
+  formCluster,
+  type Member,
+  newMember,
+  stage,
+  temporaryFolder,
+} from '../testing/cluster-member.js';
+import { until } from '../testing/test-server.js';
+
+afterEach(cleanUp);
+
+const source = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
+const pause = () => new Promise((done) => setTimeout(done, 20));
+
+function serviceFlags(text: string): string[] {
+  const file = join(temporaryFolder(), 'service.ts');
+  writeFileSync(file, text.replace('../../server/index.js', 'rkv/server'));
+  return ['--service', file];
+}
+
+const hits = () => serviceFlags(readFileSync(source('bin/templates/service.ts'), 'utf8'));
+
+/** Runs `step` in a loop on each worker, through whichever members are ready. Returns a function that stops them. */
+function work(
+  members: readonly Member[],
+  workers: number,
+  step: (client: RkvClient, worker: number) => Promise<void>,
+) {
+  const errors: string[] = [];
+  let ready: Member[] = [];
+  let isOver = false;
+  const watch = async () => {
+    for (; !isOver; await pause()) {
+      const states = await Promise.all(members.map((member) => member.isReady()));
+      ready = members.filter((_, at) => states[at]);
+    }
+  };
+  const run = async (_: unknown, worker: number) => {
+    while (!isOver) {
+      const member = ready[worker % ready.length];
+      const client =
+        member && (await RkvClient.connect({ host: '127.0.0.1', port: member.port }).catch(() => undefined));
+      try {
+        while (client !== undefined && !isOver && ready[worker % ready.length] === member)
+          await step(client, worker);
+      } catch (error) {
+        errors.push((error as Error).message);
+      }
+      client?.close();
+      await pause();
+    }
+  };
+  const running = [watch(), ...Array.from({ length: workers }, run)];
+  return async () => {
+    isOver = true;
+    await Promise.all(running);
+    return errors;
+  };
+}
+
+async function untilSettled(member: Member): Promise<void> {
+  const client = await member.client();
+  await until('the cluster has settled', async () => (await client.administer('may-restart')).isOk, 120_000);
+}
+
+async function join4(members: Member[], flags: readonly string[]): Promise<Member> {
+  const added = await newMember(members.length + 1, flags);
+  await added.start();
+  await stage(added, 'join', `127.0.0.1:${members[0]!.port}`);
+  members.push(added);
+  return added;
+}
+
+async function change(member: Member, ...words: [string, ...string[]] | []): Promise<void> {
+  if (words.length > 0) await stage(member, ...(words as [string]));
+  await commit(member);
+  await untilSettled(member);
+}
+
+/** 64 writers on 16 keys. Key k gets k + 1 per call, so that the top ten is not a matter of chance. */
+function addHits(members: readonly Member[]) {
+  const [sent, acknowledged] = [Array<number>(16).fill(0), Array<number>(16).fill(0)];
+  const stop = work(members, 64, async (client, worker) => {
+    const key = (worker + Math.floor(worker / 16)) % 16;
+    sent[key]! += key + 1;
+    await client.send('HITS.ADD', `page${key}`, key + 1);
+    acknowledged[key]! += key + 1;
+    await pause();
+  });
+  const untilMore = async () => {
+    const before = [...acknowledged];
+    await until('more calls', () => acknowledged.every((total, key) => total > before[key]!));
+  };
+  return { sent, acknowledged, stop, untilMore };
+}
+
+async function totalsThrough(member: Member): Promise<number[]> {
+  const client = await member.client();
+  return (await Promise.all(
+    Array.from({ length: 16 }, (_, key) => client.send('HITS.GET', `page${key}`)),
+  )) as number[];
+}
+
+async function topThrough(member: Member): Promise<[string, number][]> {
+  const top = (await (await member.client()).send('HITS.TOP', 10)) as [Buffer, number][];
+  return top.map(([key, total]) => [String(key), total]);
+}
+
+function topOf(totals: readonly number[]): [string, number][] {
+  const ranking = totals.map((total, key): [string, number] => [`page${key}`, total]);
+  return ranking.sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1)).slice(0, 10);
+}
+
+it('the counter is exact through a join, a leave, a replacement, a resize and a rolling restart', {
+  timeout: 400_000,
+}, async () => {
+  const flags = hits();
+  const members = [...(await formCluster({ flags }))];
+  const [first, second, third] = members as [Member, Member, Member];
+  const { acknowledged, stop, untilMore } = addHits(members);
+  await untilMore();
+  const fourth = await join4(members, flags);
+  await change(first);
+  await change(first, 'leave', second.name);
+  const fifth = await join4(members, flags);
+  await change(first, 'replace', third.name, fifth.name);
+  await change(first, 'resize', '32');
+  for (const member of [first, fourth, fifth]) {
+    await member.stop('SIGTERM');
+    await member.start();
+    await untilSettled(member);
+  }
+  await untilMore();
+  expect(await stop()).toEqual([]);
+  expect(await topThrough(fifth)).toEqual(topOf(acknowledged));
+  for (const member of [first, fourth, fifth]) expect(await totalsThrough(member)).toEqual(acknowledged);
+});
+
+it('the counter loses and doubles no acknowledged add when each member in turn is killed', async () => {
+  const members = await formCluster({ flags: hits() });
+  const { sent, acknowledged, stop, untilMore } = addHits(members);
+  for (const member of members) {
+    await untilMore();
+    await member.stop('SIGKILL');
+    await untilMore();
+    await member.start();
+    await untilSettled(member);
+  }
+  await stop();
+  const top = await topThrough(members[0]);
+  const totals = await totalsThrough(members[1]);
+  expect(totals.filter((total, key) => total < acknowledged[key]! || total > sent[key]!)).toEqual([]);
+  expect(top).toEqual(topOf(totals));
+});
+
+it('the queue with one replica loses no job and leases none twice, through a join and a leave', async () => {
+  const flags = ['--service', source('docs/examples/queue.ts')];
+  const members = [...(await formCluster({ flags }))];
+  const [pushed, taken, done] = [[] as string[], [] as string[], [] as unknown[]];
+  const producers = work(members, 4, async (client) => {
+    pushed.push(String(await client.send('QUEUE.PUSH', `q${pushed.length % 8}`, 'job')));
+    await pause();
+  });
+  const consumers = work(members, 16, async (client, worker) => {
+    const job = (await client.send('QUEUE.TAKE', `q${worker % 8}`, 600_000, 200)) as Buffer[] | null;
+    if (job === null) return;
+    taken.push(String(job[1]));
+    done.push(await client.send('QUEUE.DONE', `q${worker % 8}`, job[1]!));
+  });
+  await until('the first jobs', () => taken.length > 20);
+  await join4(members, flags);
+  await change(members[0]!);
+  await change(members[0]!, 'leave', members[1]!.name);
+  expect(await producers()).toEqual([]);
+  await until('the last jobs', () => done.length >= pushed.length);
+  expect(await consumers()).toEqual([]);
+  expect(taken.sort()).toEqual(pushed.sort());
+  expect(new Set(done)).toEqual(new Set([1]));
+  expect(await (await members[0]!.client()).send('QUEUE.JOBS')).toBe(0);
+});
+
+const files = `
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+export default {
+  name: 'files',
+  isDurable: true,
+  init: ({ folder }) => folder,
+  commands: {
+    put: (folder, key, [text]) => writeFileSync(folder + '/' + key, text),
+    get: { isReadOnly: true, run: (folder, key) => readFile(folder + '/' + key) },
+  },
+  handoff: {
+    keys: (folder) => readdirSync(folder),
+    encode: (folder, key) => (existsSync(folder + '/' + key) ? readFileSync(folder + '/' + key) : undefined),
+    merge: (folder, key, bytes) => writeFileSync(folder + '/' + key, bytes),
+    drop: (folder, key) => rmSync(folder + '/' + key),
+  },
+  stop: (_, vnode, reason) => vnode.log('stopped for ' + reason),
+};`;
+
+it("a vnode's folder survives a crash, and is removed once its keys have moved", async () => {
+  const [first, second, third] = await formCluster({ flags: serviceFlags(files) });
+  const keys = Array.from({ length: 60 }, (_, i) => `file${i}`);
+  const client = await first.client();
+  const contents = () => Promise.all(keys.map(async (key) => String(await client.send('FILES.GET', key))));
+  await Promise.all(keys.map((key) => client.send('FILES.PUT', key, key)));
+  await second.stop('SIGKILL');
+  await second.start();
+  await untilSettled(first);
+  expect(await contents()).toEqual(keys);
+  await change(first, 'leave', second.name);
+  expect(await contents()).toEqual(keys);
+  const folder = join(second.directory, 'services', 'files');
+  const filesLeft = () =>
+    readdirSync(folder, { recursive: true }).filter((path) => /file\d/.test(String(path)));
+  await until('the files are gone', () => !existsSync(folder) || filesLeft().length === 0);
+  await third.stop('SIGTERM');
+  await until('the log', () => third.output.includes('stopped for shutdown'));
+});

@@ -1,0 +1,33 @@
+/** Services through changes and faults (I66 to I70). mutations/service-mutations.ts shows that bugs are found. */
+import { describe, expect, it } from 'vitest';
+import { limitInlining } from '../../../../platform/v8-flags.js';
+import { changeKinds } from '../planned/planned-settings.js';
+import { drawServiceSettings, faultKinds, runServices } from './service-run.js';
+
+limitInlining();
+
+describe('a service loses and repeats no call', () => {
+  const usual = { members: 3, quorum: { n: 3, r: 2, w: 2 }, consistency: 'sloppy', storage: 'disk' } as const;
+
+  it.each(changeKinds)('and fails none, through a planned %s', (kind) => {
+    const drawn = drawServiceSettings(changeKinds.indexOf(kind) + 1);
+    const { violations, changes, requests } = runServices({
+      ...drawn,
+      ...usual,
+      changes: [kind],
+      faults: [],
+    });
+    expect({ violations, changes }).toEqual({ violations: [], changes: [kind] });
+    expect(requests).toBeGreaterThan(100);
+  });
+
+  it.each(faultKinds)('through a %s during a join', (kind) => {
+    const drawn = drawServiceSettings(faultKinds.indexOf(kind) + 1);
+    const { violations, changes } = runServices({ ...drawn, ...usual, changes: ['join'], faults: [kind] });
+    expect({ violations, changes }).toEqual({ violations: [], changes: [`+${kind}`, 'join'] });
+  });
+
+  it.each([32, 39, 42])('with the settings of seed %i', (seed) => {
+    expect(runServices(drawServiceSettings(seed)).violations).toEqual([]);
+  });
+});
