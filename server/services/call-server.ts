@@ -201,20 +201,13 @@ export class CallServer {
 
   #run(vnode: PlacedVnode, command: Command, call: Call, respond: Respond): void {
     const { context, replication } = this.#options;
-    const { hosted } = vnode;
     const { key } = call;
     if (this.#isFull(command, respond)) return;
-    let result: Result;
-    hosted.waitMs = 0;
-    try {
-      result = this.#resultOf(vnode, command, command.run(hosted.state, key, call.args, hosted.context));
-    } catch (error) {
-      [result, hosted.waitMs] = [thrownOutcome(error), 0];
-    }
+    const result = this.#invoke(vnode, command, call);
     // A command that throws or waits may have changed the key nevertheless.
     if (!command.isReadOnly) vnode.touch(key);
-    if (hosted.waitMs > call.waitedMs && call.vnode === null && typeof result !== 'function') {
-      this.#watch(key, hosted.waitMs - call.waitedMs, respond);
+    if (result === undefined) {
+      this.#watch(key, vnode.hosted.waitMs - call.waitedMs, respond);
       return;
     }
     if (!command.isReadOnly) this.keyChanged(key);
@@ -224,6 +217,24 @@ export class CallServer {
         if (failure === undefined) answer(result, respond);
         else respond(uncertain(failure));
       });
+  }
+
+  /** Returns undefined if the command waits for a change. In a quorum call, it cannot. */
+  #invoke(vnode: PlacedVnode, command: Command, call: Call): Result | undefined {
+    const { hosted } = vnode;
+    hosted.waitMs = 0;
+    hosted.mayWait = true;
+    try {
+      const returned = command.run(hosted.state, call.key, call.args, hosted.context);
+      if (hosted.waitMs <= call.waitedMs || call.vnode !== null)
+        return this.#resultOf(vnode, command, returned);
+      if (returned instanceof Promise) returned.catch(() => {});
+      return undefined;
+    } catch (error) {
+      return thrownOutcome(error);
+    } finally {
+      hosted.mayWait = false;
+    }
   }
 
   #query(query: Query, { partition, homes, args }: RequestOf<'query'>, respond: Respond): void {

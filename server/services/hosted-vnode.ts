@@ -32,6 +32,8 @@ export class HostedVnode {
   readonly context: ServiceVnode;
   /** The argument of `waitForChange` if the running command has called it, and otherwise 0. */
   waitMs = 0;
+  /** Whether a command is running that may wait. */
+  mayWait = true;
   /** Undefined until `start` has returned. */
   state: unknown;
   readonly #service: Service;
@@ -46,6 +48,8 @@ export class HostedVnode {
         return folder();
       },
       waitForChange: (timeoutMs) => {
+        if (!this.mayWait)
+          throw new Error('only a command can wait for a change, and only before its first await');
         if (!(timeoutMs >= 0 && timeoutMs <= waitMsMax))
           throw new Error(`the time to wait must be from 0 to ${waitMsMax} ms, got ${timeoutMs}`);
         this.waitMs = Number(timeoutMs);

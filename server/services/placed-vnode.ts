@@ -63,6 +63,7 @@ export class PlacedVnode {
       changed: (key) => host.onChanged(this, String(key)),
       call: host.call,
     });
+    this.hosted.mayWait = false;
     try {
       this.hosted.start();
     } catch (error) {

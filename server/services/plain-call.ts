@@ -30,7 +30,7 @@ export const retryMs = 10;
 /** The vnode enforces a call's timeout, and the sender waits this much longer for the answer. */
 const slackMs = 1500;
 
-export const stillMoving = 'the request timed out while its keys were moving to another vnode';
+const stillMoving = 'the request timed out while its keys were moving to another vnode';
 
 /** Returns how long to wait for another member's answer to a call. */
 export function answerTimeoutMs({ limits }: ServiceContext, { timeoutMs = 0 }: Command | Query): number {

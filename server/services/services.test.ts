@@ -31,6 +31,8 @@ function notes(replicas: number, broken = new Set<string>()) {
       add: { arguments: 1, run: (state, key, [text]) => add(state, key, String(text)) },
       get: { isReadOnly: true, run: ({ notes }, key) => notes.get(key) },
       take: ({ notes }, key, [waitMs], vnode) => notes.get(key) ?? vnode.waitForChange(Number(waitMs)),
+      soon: async (_, __, ___, vnode) => vnode.waitForChange(500),
+      late: async (_, __, ___, vnode) => vnode.waitForChange(await Promise.resolve(500)),
       where: (_, __, ___, vnode) => vnode.node,
       later(state, key, [delayMs], vnode) {
         vnode.after(Number(delayMs), () => {
@@ -200,6 +202,13 @@ describe('a call that waits for a change', () => {
     call('n.add', key, 'x');
     cluster.run(50);
     expect(client.replies).toEqual(['x']);
+  });
+
+  it('may be asynchronous, but must ask to wait before its first await', async () => {
+    const { cluster, callAsync } = start(1, { nodes: 1 });
+    const beganMs = cluster.nowMs;
+    expect([await callAsync('n.soon', 'a'), cluster.nowMs - beganMs >= 500]).toEqual(['nil', true]);
+    expect(await callAsync('n.late', 'a')).toMatch(/^ERR only a command can wait for a change/);
   });
 
   it('is limited in number, and ends when its client disconnects', () => {

@@ -30,6 +30,7 @@ import {
   serverPlain,
   simulationSpeed,
 } from './server-figures.js';
+import { serviceFigures } from './service-figures.js';
 import { sqlFigures } from './sql-figures.js';
 import { stallWatch } from './stall-watch-figure.js';
 
@@ -50,6 +51,7 @@ export const figures: readonly Figure[] = [
   durablePuts,
   durableInserts,
   durableInsertsLong,
+  ...serviceFigures,
   joinToSettled,
   handoffRate,
   joinThroughput,

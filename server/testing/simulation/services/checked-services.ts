@@ -13,7 +13,7 @@ interface State<Value> {
 /** The IDs that each vnode has added. */
 type Lists = Record<string, string[]>;
 
-export const listText = (ids: readonly string[] = []) => `[${ids.join(',')}]`;
+const listText = (ids: readonly string[] = []) => `[${ids.join(',')}]`;
 
 /** `broken` is called if a vnode is misused. */
 export function checkedServices(replicas: number, broken: (message: string) => void): Service[] {
