@@ -20,22 +20,23 @@ test('finds a rate below the driver’s capacity, and resumes after Ctrl-C', asy
     const file = join(folder, 'slow.js');
     await writeFile(file, driver);
     const load = ['--driver', file, '--operations', 'get=1', '--workers', '4'];
-    const spans = ['--duration', '1s', '--warm-up', '100ms'];
-    const searched = ['--from', '20', '--repeats', '1', '--precision', '50%', '--slo', 'p50 < 1s'];
+    const spans = ['--duration', '1s', '--warm-up', '0s'];
+    const searched = ['--from', '2', '--repeats', '1', '--precision', '50%', '--slo', 'mean < 1s'];
     const flags = ['bench', 'search', ...load, ...spans, ...searched, '--results', folder];
 
     const started = startRkv(flags);
-    await until('the first trial', () => /^ +1 +20 ops/m.test(started.output().stderr));
+    await until('the first trial', () => /^ +1 +2 ops/m.test(started.output().stderr));
     process.kill(-started.child.pid!, 'SIGINT');
     const interrupted = await started.ended;
     expect(interrupted.code).toBe(130);
     const [, search = ''] = /repeat the command with --resume (\S+)/.exec(interrupted.stderr) ?? [];
 
     const { code, stdout, stderr } = await callRkv([...flags, '--resume', search]);
-    expect(stderr).not.toMatch(/^ +1 +20 ops/m);
+    expect(stderr).not.toMatch(/^ +1 +2 ops/m);
     const report = JSON.parse(await readFile(join(search, 'search.json'), 'utf8'));
-    expect(report.trials[0].rate).toBe(20);
-    // 20 ops/s leaves each operation 200 ms, and the SLO allows a second, so some rate holds on any machine.
+    expect(report.trials[0].rate).toBe(2);
+    // A trial misses its rate if its last operation ends 2% after the planned end. At 2 ops/s, that operation has
+    // 500 ms to spare, and the SLO allows a second, so this rate holds on a busy machine too.
     expect(report.end.holds).toBeGreaterThan(0);
     expect(report.end.holds).toBeLessThan(408);
     expect([code, report.conclusion.outcome]).toEqual([0, 'passed']);

@@ -27,9 +27,17 @@ test.each([[search], [sweep]])('%j refuses to resume with a changed driver or da
     const driver = "export default { name: 'own', open: () => ({ run: () => ({ kind: 'ok' }) }) };\n";
     writeFileSync(join(folder, 'own.mjs'), driver);
     const command = ['bench', ...words, ...short, '--driver', './own.mjs', '--operations', 'get=1'];
-    await runRkv(command, folder);
+    const first = await runRkv(command, folder);
+    // A delay of a few milliseconds makes a run of 100 ms miss its rate, so a busy machine may get no answer.
+    expect([0, 5], first.stderr).toContain(first.code);
     const saved = join('results', readdirSync(join(folder, 'results'))[0]!);
     const resume = () => runRkv([...command, '--resume', saved], folder);
+    const runs = () =>
+      readdirSync(join(folder, saved), { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.endsWith('results.json'))
+        .sort();
+    const measured = runs();
+    expect(measured).not.toEqual([]);
 
     writeFileSync(join(folder, 'own.mjs'), `${driver}// faster\n`);
     expect(await resume()).toMatchObject({
@@ -37,7 +45,8 @@ test.each([[search], [sweep]])('%j refuses to resume with a changed driver or da
       stderr: expect.stringContaining('the driver own.mjs has changed'),
     });
     writeFileSync(join(folder, 'own.mjs'), driver);
-    expect((await resume()).code).toBe(0);
+    expect((await resume()).code).toBe(first.code);
+    expect(runs()).toEqual(measured);
     writeFileSync(join(folder, saved, `${words[0]}.json`), '{ "trials": [');
     expect(await resume()).toMatchObject({ code: 3, stderr: expect.stringContaining(`${words[0]}.json`) });
   }),
