@@ -38,6 +38,7 @@ import { readThresholds } from './plan-thresholds.js';
 import type { BenchPlan, GroupPlan } from './plan-types.js';
 import { planVerification, verificationProblems, withWriteOnceRate } from './plan-verification.js';
 import type { BenchConfig, BenchConfigInput } from './schema.js';
+import { moduleProblems } from './server-modules.js';
 import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseCustomUrl, parseStoreUrl, type StoreAddress } from './store-url.js';
@@ -103,6 +104,7 @@ function resolveLoad(
   const isLaunched = store?.launch !== undefined;
   const operations = readOperations(settings, driver, problems);
   const cluster = isLaunched ? undefined : readCluster(settings, driver, problems);
+  problems.push(...moduleProblems(store?.modules ?? [], cluster, driver.name));
   const launch = store?.launch && readLaunch(settings, store.label, store.launch, problems);
   const address = isLaunched
     ? { endpoints: [{ host: '127.0.0.1', port: 0 }], settings: {} }

@@ -1,5 +1,5 @@
-// Maps flags of other load generators to rkv's equivalents. Flags that spelling suggestions already cover are
-// omitted.
+// Maps flags of other load generators to rkv's equivalents, and likewise the module flags of `rkv server`.
+// Flags that spelling suggestions already cover are omitted.
 
 const workers = '--workers';
 const maxOperations = '--max-operations';
@@ -38,5 +38,8 @@ export const flagsElsewhere: Readonly<Record<string, string>> = {
   o: '--results FOLDER',
   output: '--results FOLDER',
   'out-file': '--results FOLDER',
+  service: "--store 'rkv --service FILE'",
+  vnode: "--store 'rkv --vnode FILE'",
+  storage: "--store 'rkv --storage FILE'",
   seed: '--random-seed 1,4,3',
 };

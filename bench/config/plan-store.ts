@@ -5,6 +5,7 @@ import { ConfigurationError } from '../../platform/configuration-error.js';
 import { suggestion } from '../../platform/nearest-name.js';
 import { redactText, redactUrl } from '../../platform/redact.js';
 import { moduleExtensions } from './import-user-module.js';
+import { type ServerModule, splitModules } from './server-modules.js';
 import { kindNames, type StoreKind, storeKinds } from './store-table.js';
 import { driverOfUrl, isStoreUrl } from './store-url.js';
 
@@ -21,6 +22,8 @@ export interface PlannedStore {
   label: string;
   /** Omitted for the bundled cluster and for a store that is already running. */
   launch?: PlannedLaunch;
+  /** The modules of the bundled cluster. Omitted if it has none, so the plan hash that `--resume` uses stays stable. */
+  modules?: readonly ServerModule[];
 }
 
 export interface PlannedLaunch {
@@ -72,8 +75,10 @@ export function parseStoreSpec(text: string): StoreSpec {
   const [target = '', ...args] = shellWords(rest) ?? refuse('has a quote that is not closed');
   if (target === '')
     refuse(`names no store; write one of ${kindNames.join(', ')}, a command line with {port}, or a URL`);
-  if (kindNames.includes(target))
-    return { type: 'kind', label: label ?? target, kind: target as StoreKind, program: undefined, args };
+  if (kindNames.includes(target)) {
+    const name = (target === 'rkv' && labelOfModules(args)) || target;
+    return { type: 'kind', label: label ?? name, kind: target as StoreKind, program: undefined, args };
+  }
   const isHost = hostAndPort.test(target);
   if (isHost || /^[a-z][\w+.-]*:/i.test(target)) {
     if (!isHost && !isStoreUrl(target)) refuse('needs HOST:PORT, or a URL such as redis://127.0.0.1:6379');
@@ -100,6 +105,11 @@ export function parseStoreSpec(text: string): StoreSpec {
       `cannot tell from its name which kind of store "${name}" is; write its whole command line, with {port} where it takes its port`,
     );
   return { type: 'kind', label: label ?? name, kind, program: target, args };
+}
+
+function labelOfModules(args: readonly string[]): string {
+  const names = splitModules(args).modules.map(({ path }) => basename(path, extname(path)));
+  return names.join('+').slice(0, labelLengthMax);
 }
 
 function kindOfProgram(path: string): (typeof storeKinds)[number] | undefined {

@@ -4,8 +4,9 @@ import type { Results } from '../../results/schema.js';
 import type { BenchFlags } from './flags.js';
 import type { PlannedCluster } from './plan-cluster.js';
 import type { PlannedStep } from './plan-operations.js';
-import { driverOfStore } from './plan-store.js';
+import { driverOfStore, parseStoreSpec } from './plan-store.js';
 import type { BenchConfigInput } from './schema.js';
+import { splitModules } from './server-modules.js';
 import { withoutAddress } from './store-options.js';
 import { driverOfUrl } from './store-url.js';
 
@@ -30,9 +31,15 @@ export function replayTarget(config: Config, flags: BenchFlags): ReplayTarget {
     flags,
     hasSameDriver,
     hasNewAddress: selected !== undefined,
-    isBundled:
-      config.cluster !== undefined && hasSameDriver && endpoint === undefined && (store ?? 'rkv') === 'rkv',
+    isBundled: config.cluster !== undefined && hasSameDriver && endpoint === undefined && keepsCluster(store),
   };
+}
+
+/** A store with flags such as `--nodes` describes a cluster of its own, while modules only add to the run's. */
+function keepsCluster(store = 'rkv'): boolean {
+  if (driverOfStore(store) !== 'rkv') return false;
+  const { type, args } = parseStoreSpec(store);
+  return type === 'kind' && splitModules(args).others.length === 0;
 }
 
 /** Options belong to their driver, and some of them to one address. */

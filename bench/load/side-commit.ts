@@ -16,6 +16,7 @@ export function sideCommit(
   if (isOwn && launch?.command !== undefined) return commitOf(dirname(source));
   const files = [
     ...(isOwn ? [source] : []),
+    ...(store?.modules ?? []).map(({ path }) => path),
     ...(launch !== undefined && isAbsolute(launch.definition) ? [launch.definition] : []),
     // The source of a running store is unknown, and is more likely in the current folder than next to the driver.
     ...('path' in driver && (launch !== undefined || endpoints.length === 0) ? [driver.path] : []),

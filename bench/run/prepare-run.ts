@@ -17,6 +17,7 @@ import {
 import { pathNotes, prefixNotes, setupNotes } from '../config/plan-data.js';
 import { type ConfigSource, ResolvedConfig } from '../config/resolved-config.js';
 import type { BenchConfigInput } from '../config/schema.js';
+import { moduleNotes } from '../config/server-modules.js';
 import { workloadConfig } from '../config/workloads.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { randomFaultNotes } from '../faults/plan-faults.js';
@@ -94,6 +95,10 @@ export async function prepareRun(
     ...loads.flatMap((load) => prefixNotes(load, found.driver)),
     ...setupNotes(plan, found.driver),
     ...loads.flatMap(pathNotes),
+    ...moduleNotes(store?.modules ?? [], {
+      hasCommands: loads.some(({ operations }) => operations.some(({ command }) => command !== undefined)),
+      isVerified: plan.verify !== undefined,
+    }),
     ...instanceNotes({ plan, found }),
     ...launch!.notes,
     ...isolationNotes(plan),

@@ -2,17 +2,26 @@
 // real processes on free loopback ports, and they exit with the run however it ends. This file is loaded on
 // demand, because the server's code takes 15 MB of memory.
 import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { RkvError } from '../../platform/rkv-error.js';
+import { oneLine } from '../../results/format.js';
 import { type LocalCluster, startLocalCluster } from '../../server/process/local-cluster.js';
 import { ServerError } from '../../server/server-error.js';
 import type { PlannedCluster } from '../config/bench-plan.js';
+import { type ModuleSet, pathsOf, type ServerModule } from '../config/server-modules.js';
 import { NoEffectError } from '../faults/fault-runner.js';
 import { needOwnNetwork, type PlannedFault } from '../faults/index.js';
 import { nodeText } from '../faults/planned-fault.js';
 import { cutLinks } from './cut-links.js';
+import { moduleDigest } from './module-files.js';
 import type { NodeControl, StartedStore } from './started-store.js';
+
+const errorLengthMax = 600;
 
 interface ClusterRequest {
   cluster: PlannedCluster;
+  modules: readonly ServerModule[];
   faults: readonly PlannedFault[];
   /** Whether faults may be injected during the run. */
   mayGetFaults: boolean;
@@ -20,15 +29,18 @@ interface ClusterRequest {
 }
 
 export async function startBundledCluster(
-  { cluster: plan, faults, mayGetFaults, nodeOption }: ClusterRequest,
+  { cluster: plan, modules, faults, mayGetFaults, nodeOption }: ClusterRequest,
   onLost: (name: string) => void,
 ): Promise<StartedStore> {
   const { nodes, ringSize, n, r, w, consistency, dataDir, durability } = plan;
   const lost: string[] = [];
   const killed = new Set<number>();
   const down = new Set<number>();
+  // A service that the servers reject must not leave a new data directory behind.
+  if (modules.length > 0 && dataDir !== undefined && !existsSync(dataDir)) await checkModules({ modules, n });
   const data =
     dataDir === undefined ? undefined : { directory: dataDir, durability: durabilityOf(durability) };
+  const loaded = modules.map((one) => ({ ...one, digest: moduleDigest(one.path) }));
   const cluster: LocalCluster = await startSomewhere(mayGetFaults || faults.length > 0, (basePort) =>
     startLocalCluster({
       nodes,
@@ -39,6 +51,7 @@ export async function startBundledCluster(
       consistency,
       basePort,
       data,
+      ...moduleOptions(modules),
       execArgv: nodeOption === undefined ? [] : [nodeOption],
       ownHosts: needOwnNetwork(faults),
       onExit: (index) => {
@@ -49,10 +62,13 @@ export async function startBundledCluster(
         onLost(name);
       },
     }),
-  );
+  ).catch((error: unknown) => {
+    throw modules.length === 0 ? error : onOneLine(error);
+  });
   const how = [
     ...(consistency === 'sloppy' ? [] : [consistency]),
     ...(dataDir === undefined ? [] : [`on disk (${durability})`]),
+    ...modules.map(({ kind, path }) => `${kind} ${basename(path)}`),
   ];
   const size = nodes === 1 ? '1 node' : `${nodes} nodes`;
   const addresses = () => cluster.members.map(({ host, clientPort }) => ({ host, port: clientPort }));
@@ -64,10 +80,58 @@ export async function startBundledCluster(
     description: [`bundled cluster: ${size}, ring of ${ringSize}, n=${n} r=${r} w=${w}`, ...how].join(', '),
     lost,
     product: 'rkv',
+    modules: describeModules(loaded),
     pids: () => cluster.members.map(({ pid }) => pid),
     stop: () => cluster.stop(),
-    control: controlOf(cluster, killed, down),
+    control: controlOf(cluster, { killed, down }, loaded),
   };
+}
+
+/** Starts and stops one server with the modules. Rejects with an RkvError if the server does not accept them. */
+export async function checkModules({ modules, n }: ModuleSet): Promise<void> {
+  const cluster = await startLocalCluster({ nodes: 1, ringSize: 8, n, ...moduleOptions(modules) }).catch(
+    (error: unknown) => {
+      throw onOneLine(error);
+    },
+  );
+  await cluster.stop();
+}
+
+function moduleOptions(modules: readonly ServerModule[]) {
+  const [storage] = pathsOf(modules, 'storage');
+  const [vnode] = pathsOf(modules, 'vnode');
+  return {
+    vnode,
+    services: pathsOf(modules, 'service'),
+    ...(storage !== undefined && { data: { storage } }),
+  };
+}
+
+/** Node.js follows some errors with a list of the importing modules, and a module's own error may have any length. */
+function onOneLine(error: unknown): unknown {
+  if (error instanceof ServerError)
+    error.message = oneLine(error.message.replace(/\nRequire stack:.*/s, '.'), errorLengthMax);
+  return error;
+}
+
+interface LoadedModule extends ServerModule {
+  readonly digest: string;
+}
+
+function describeModules(modules: readonly LoadedModule[]): Record<string, string> {
+  const texts: Record<string, string> = {};
+  for (const { kind, path, digest } of modules)
+    texts[kind] = [...(kind in texts ? [texts[kind]] : []), `${basename(path)} ${digest}`].join(', ');
+  return texts;
+}
+
+/** A server reads its modules when it starts, so one that starts later could run other code than the rest. */
+function checkUnchanged(modules: readonly LoadedModule[]): void {
+  const changed = modules.find(({ path, digest }) => moduleDigest(path) !== digest);
+  if (changed !== undefined)
+    throw new RkvError(
+      `${changed.path} changed during the run, so the node would run other code than the rest`,
+    );
 }
 
 function durabilityOf(kind: PlannedCluster['durability']) {
@@ -96,7 +160,11 @@ async function startSomewhere<T>(isNumbered: boolean, start: (basePort: number) 
 }
 
 /** `killed` holds the servers that a fault has killed, and `down` those that have exited for any reason. */
-function controlOf(cluster: LocalCluster, killed: Set<number>, down: Set<number>): NodeControl {
+function controlOf(
+  cluster: LocalCluster,
+  { killed, down }: Record<'killed' | 'down', Set<number>>,
+  modules: readonly LoadedModule[],
+): NodeControl {
   const checkRunning = (nodes: readonly number[]): void => {
     const stopped = nodes.find((node) => down.has(node) || killed.has(node));
     if (stopped !== undefined) throw new NoEffectError(`${nodeText(stopped)} was not running`);
@@ -111,6 +179,7 @@ function controlOf(cluster: LocalCluster, killed: Set<number>, down: Set<number>
       return signal([node], 'SIGKILL');
     },
     restart: async (node) => {
+      checkUnchanged(modules);
       await cluster.restart(node);
       killed.delete(node);
       down.delete(node);
@@ -125,7 +194,10 @@ function controlOf(cluster: LocalCluster, killed: Set<number>, down: Set<number>
       };
     },
     cutOff: (nodes) => cutLinks({ nodes, hosts: cluster.members.map(({ host }) => host) }),
-    join: async () => void (await cluster.join()),
+    join: async () => {
+      checkUnchanged(modules);
+      await cluster.join();
+    },
     leave: (node) => cluster.leave(node),
   };
 }

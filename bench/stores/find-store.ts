@@ -21,8 +21,10 @@ import {
   type StoreSpec,
 } from '../config/plan-store.js';
 import type { BenchConfigInput } from '../config/schema.js';
+import { moduleFlags, pathsOf, type ServerModule, splitModules } from '../config/server-modules.js';
 import { isStoreUrl } from '../config/store-url.js';
 import { commandProblem, commandStore } from './command-store.js';
+import { isFile } from './module-files.js';
 import { failureTimeoutMsDefault } from './node-group.js';
 
 export interface FoundStore {
@@ -46,8 +48,7 @@ export async function findStore(text: string, pin: boolean): Promise<FoundStore>
   const { label } = spec;
   if (spec.type === 'url')
     return { store: { label }, layer: { endpoints: [spec.url] }, needsDriver: !isStoreUrl(spec.url) };
-  if (spec.type === 'kind' && spec.kind === 'rkv')
-    return { store: { label }, layer: { driver: 'rkv', endpoints: [], ...clusterSettings(spec.args) } };
+  if (spec.type === 'kind' && spec.kind === 'rkv') return findBundledCluster(spec);
   if (process.platform === 'win32')
     refuse(`rkv cannot start ${label} on Windows; start it yourself and give its URL, or run rkv in WSL`);
   if (spec.type === 'command') {
@@ -73,6 +74,20 @@ export async function findStore(text: string, pin: boolean): Promise<FoundStore>
     layer: { driver: driver.startsWith('.') ? resolve(base, driver) : driver, ...clusterSettings(own) },
     driverOptions,
   };
+}
+
+function findBundledCluster({ label, args }: StoreSpec): FoundStore {
+  const { modules: given, others } = splitModules(args);
+  const layer = { driver: 'rkv', endpoints: [], ...clusterSettings(others) };
+  for (const kind of ['vnode', 'storage'] as const)
+    if (pathsOf(given, kind).length > 1) refuse(`--${kind} is given more than once; give it once`);
+  return { store: { label, ...(given.length > 0 && { modules: given.map(findModule) }) }, layer };
+}
+
+function findModule({ kind, path }: ServerModule): ServerModule {
+  if (path === '') refuse(`--${kind} needs the path of a module; create one with rkv new ${kind}`);
+  if (!isFile(path)) refuse(`--${kind} ${path}: file not found (${resolve(path)})`);
+  return { kind, path: resolve(path) };
 }
 
 /**
@@ -212,11 +227,12 @@ function withAbsolutePath(word: string): string {
 function clusterSettings(args: readonly string[]): BenchConfigInput {
   const known = flagNames.filter((name) => flagOf(name).group === 'cluster');
   const words = args.flatMap((word) => /^(--[^=]+)=(.*)$/s.exec(word)?.slice(1) ?? [word]);
+  const advice = [...known.map((one) => `--${dashed(one)}`), ...moduleFlags].join(', ');
   const flags: Record<string, string> = {};
   for (let at = 0; at < words.length; at += 2) {
     const name =
       known.find((one) => `--${dashed(one)}` === words[at]) ??
-      refuse(`rkv has no flag "${words[at]}"; use ${known.map((one) => `--${dashed(one)}`).join(', ')}`);
+      refuse(`rkv has no flag "${words[at]}"; use ${advice}`);
     flags[name] = words[at + 1] ?? refuse(`${words[at]} needs a value`);
   }
   const { config, problems } = readFlags(flags);

@@ -34,7 +34,8 @@ export async function startStore(options: StartOptions): Promise<StartedStore | 
   note(`Starting ${cluster.nodes === 1 ? '1 server' : `${cluster.nodes} servers`} ...`);
   // Import on demand, so that other runs do not load the server's code.
   const { startBundledCluster } = await import('./bundled-cluster.js');
-  return startBundledCluster({ cluster, faults, mayGetFaults, nodeOption }, (name) =>
+  const modules = store?.modules ?? [];
+  return startBundledCluster({ cluster, modules, faults, mayGetFaults, nodeOption }, (name) =>
     note(`Server ${name} has stopped unexpectedly.`),
   );
 }

@@ -12,6 +12,8 @@ export interface StartedStore {
   /** The store's description in the report. */
   description: string;
   product: string;
+  /** Identifies the code of the bundled cluster's modules, by kind, as it was when the servers started. */
+  modules?: Readonly<Record<string, string>>;
   pinning?: Pinning | undefined;
   /** Set if pinning is wanted, but the machine has too few cores for it. */
   lacksCores?: boolean;

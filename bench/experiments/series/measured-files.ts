@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { groupPlans } from '../../config/client-groups.js';
 import { resourcesOfPlan } from '../../load/generator-resources.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
+import { moduleFiles } from '../../stores/module-files.js';
 
 /** Other files that a store's arguments name, such as logs, can change without changing the store. */
 const storeInput = /\.(?:conf|cnf|cfg|ini|ya?ml|toml|json|acl|lua|so|dylib)$/;
@@ -27,6 +28,8 @@ export function measuredFiles({ plan, found }: Pick<PreparedRun, 'plan' | 'found
     for (const word of launch.args) if (storeInput.test(word)) add('file', word.replace(/^[^/]*=/, ''));
   }
   if (plan.cluster !== undefined) files.set('the build of the bundled server', bundledServer);
+  for (const { kind, path } of plan.store?.modules ?? [])
+    for (const file of moduleFiles(path)) files.set(`the ${kind} file ${relative('.', file)}`, file);
   if ('path' in found.reference) add('driver', relative('.', found.reference.path));
   if (plan.trace !== undefined) add('trace', plan.trace.file);
   for (const generator of groupPlans(plan).flatMap(resourcesOfPlan)) {

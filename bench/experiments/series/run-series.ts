@@ -20,7 +20,7 @@ import { compilingLate, drawFindings } from '../../run/draw-charts.js';
 import { untilInterrupted } from '../../run/interruption.js';
 import { openLivePage } from '../../run/run-with-page.js';
 import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../../stores/own-network.js';
-import { samePrograms } from './same-programs.js';
+import { sameModules, samePrograms } from './same-programs.js';
 import { Series } from './series.js';
 import type { SeriesNeeds } from './series-needs.js';
 import { SubjectRecord } from './subject-record.js';
@@ -66,8 +66,14 @@ export async function runSeries(
   if (given.junit !== undefined) prepareOutputFile('--junit', given.junit);
   const subject = await SubjectRecord.open(given.resume, warn);
   await subject.checkFiles(needs.files);
+  const moduleSets = [...needs.moduleSets.values()];
+  // A broken module would otherwise be found only when its side's turn comes.
+  for (const one of moduleSets) await (await import('../../stores/bundled-cluster.js')).checkModules(one);
   const { hasFolder, isResumable } = kinds[kind];
-  const cautions = await samePrograms(needs.programs, subject.digests);
+  const cautions = [
+    ...(await samePrograms(needs.programs, subject.digests)),
+    ...sameModules(moduleSets.flatMap(({ modules }) => modules.map(({ path }) => path))),
+  ];
   // The reports of comparisons and suites have these, so that they reach a pull request.
   if (kind === 'sweep') for (const caution of cautions) warn(`Warning: ${caution}.`);
   const folder = hasFolder ? (given.resume ?? join(base, `${kind}-${newRunId(name)}`)) : base;

@@ -1,5 +1,7 @@
 // Notices two sides whose programs are copies of each other, as after a stale build cache. Such a comparison cannot fail.
 import { closeSync, openSync, readSync } from 'node:fs';
+import { relative } from 'node:path';
+import { moduleDigest } from '../../stores/module-files.js';
 import type { FileDigests } from './measured-files.js';
 
 /** Returns a warning for each program that has the contents of an earlier one at another path. */
@@ -14,6 +16,20 @@ export async function samePrograms(paths: Iterable<string>, digests: FileDigests
       warnings.push(`${first} and ${path} have the same contents; if they should differ, build them again`);
   }
   return warnings;
+}
+
+/** Like `samePrograms`, for modules of the bundled cluster together with the files that they import. */
+export function sameModules(paths: Iterable<string>): string[] {
+  const modules = [...new Set(paths)].map((path) => ({
+    name: relative('.', path),
+    digest: moduleDigest(path),
+  }));
+  return modules.flatMap((one) => {
+    const first = modules.find(({ digest }) => digest === one.digest)!;
+    return first === one
+      ? []
+      : `${first.name} and ${one.name} have the same contents; if they should differ, check the paths`;
+  });
 }
 
 /** A script is usually the same in two versions of a store, because it only loads or starts the rest. */

@@ -1,3 +1,4 @@
+import type { ModuleSet } from '../../config/server-modules.js';
 import { needOwnNetwork } from '../../faults/index.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
 import { checkRereadable } from '../../stores/own-network-problems.js';
@@ -11,6 +12,8 @@ export class SeriesNeeds {
   readonly files = new Map<string, string>();
   /** The paths of the stores' programs. */
   readonly programs = new Set<string>();
+  /** The distinct sets of modules that the bundled cluster loads, by their JSON text. */
+  readonly moduleSets = new Map<string, ModuleSet>();
   needsOwnNetwork = false;
 
   constructor(runs: Iterable<PreparedRun> = []) {
@@ -22,6 +25,9 @@ export class SeriesNeeds {
     for (const [name, path] of measuredFiles(run)) this.files.set(name, path);
     const launch = run.plan.store?.launch;
     if (launch !== undefined) this.programs.add(launch.command?.source ?? launch.program);
+    const { store, cluster } = run.plan;
+    const moduleSet = store?.modules && cluster && { modules: store.modules, n: cluster.n };
+    if (moduleSet !== undefined) this.moduleSets.set(JSON.stringify(moduleSet), moduleSet);
     if (!needOwnNetwork(run.plan.faults)) return;
     checkRereadable(run.plan);
     this.needsOwnNetwork = true;

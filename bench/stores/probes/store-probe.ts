@@ -12,6 +12,7 @@ import type { Measurement } from '../../../results/tables.js';
 import { formatEndpoint } from '../../../results/text/formats.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import type { PlannedLaunch } from '../../config/plan-store.js';
+import type { ServerModule } from '../../config/server-modules.js';
 import type { DriverReference } from '../../load/find-driver.js';
 import { ServerMemory } from './process-memory.js';
 import { ServerUsage } from './process-usage.js';
@@ -23,7 +24,14 @@ interface StoreProbeOptions {
   /** If false, nothing is read, because the caller reads the store's CPU time itself. */
   asksStore?: boolean | undefined;
   /** Undefined unless rkv started the store. */
-  started: { product: string; pinning?: StoreReport['pinning'] | undefined; pids(): number[] } | undefined;
+  started:
+    | {
+        product: string;
+        modules?: Readonly<Record<string, string>>;
+        pinning?: StoreReport['pinning'] | undefined;
+        pids(): number[];
+      }
+    | undefined;
 }
 
 type Edge = 'start' | 'end';
@@ -147,7 +155,8 @@ export class StoreProbe {
   report(rkvVersion: string): StoreReport | undefined {
     const { plan, started } = this.#options;
     if (!this.#hasInspector && started === undefined && plan.store === undefined) return undefined;
-    const facts = plan.cluster === undefined ? this.#facts : bundledFacts(plan.cluster, rkvVersion);
+    const facts =
+      plan.cluster === undefined ? this.#facts : bundledFacts(plan.cluster, rkvVersion, started?.modules);
     const settings = Object.entries(facts?.settings ?? {}).filter(([, value]) => value);
     const launch = plan.store?.launch;
     const isModule = launch?.definition.includes('/');
@@ -161,7 +170,7 @@ export class StoreProbe {
       version: facts?.version ? shown(facts.version) : null,
       settings: Object.fromEntries(settings.map(([name, value]) => [name, shown(value!)])),
       started: started !== undefined,
-      command: launch && commandOf(launch),
+      command: launch ? commandOf(launch) : plan.store?.modules && bundledCommand(plan.store.modules),
       pinning: started?.pinning ?? null,
       totals: measured && { ...ofStore, ...measured, ...this.#sizes },
       problem:
@@ -271,12 +280,19 @@ function commandOf({ definition, program, args, cluster }: PlannedLaunch): strin
   return [definition, ...redactCommand(args), '--nodes', `${nodes}`, ...timeout];
 }
 
+function bundledCommand(modules: readonly ServerModule[]): string[] {
+  return ['rkv', ...modules.flatMap(({ kind, path }) => [`--${kind}`, path])];
+}
+
 function bundledFacts(
   { dataDir, durability }: NonNullable<BenchPlan['cluster']>,
   version: string,
+  modules: Readonly<Record<string, string>> = {},
 ): StoreFacts {
-  const persistence = dataDir === undefined ? 'none' : `on disk (${durability})`;
-  return { product: 'rkv', version, settings: { persistence } };
+  const inMemory = modules.storage === undefined ? 'none' : 'up to the storage module';
+  const ofServices = modules.service === undefined ? '' : ', services only at a graceful stop';
+  const persistence = dataDir === undefined ? inMemory : `on disk (${durability})${ofServices}`;
+  return { product: 'rkv', version, settings: { persistence, ...modules } };
 }
 
 /** Reduces text from the store to one line and redacts secrets, because the text may contain anything. */

@@ -1,0 +1,48 @@
+// Identifies the code of a server module: its own file, and the files that it imports by relative paths.
+import { createHash } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+
+/** The source is searched and not parsed, so an import in a comment counts too. */
+const relativeImport = /\b(?:from|import|require)\s*\(?\s*['"](\.\.?(?:\/[^'"\n]*)?)['"]/g;
+const impliedEndings = ['', '.ts', '.js', '.json', '/index.ts', '/index.js'];
+
+/** Returns the module's path, followed by those of its direct and indirect imports. */
+export function moduleFiles(path: string): string[] {
+  const files = new Set([path]);
+  for (const file of files)
+    for (const [, specifier] of sourceOf(file).matchAll(relativeImport)) {
+      const target = resolve(dirname(file), specifier!);
+      // TypeScript imports ./name.ts as ./name.js.
+      const candidates = [
+        target.replace(/\.([cm]?)js$/, '.$1ts'),
+        ...impliedEndings.map((end) => target + end),
+      ];
+      const found = candidates.find(isFile);
+      if (found !== undefined) files.add(found);
+    }
+  return [...files];
+}
+
+/** The digest does not depend on where the files are. */
+export function moduleDigest(path: string): string {
+  const sources = JSON.stringify(moduleFiles(path).map(sourceOf));
+  return createHash('sha256').update(sources).digest('hex').slice(0, 12);
+}
+
+export function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/** A file that cannot be read is left for the server to report. */
+function sourceOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}
