@@ -28,12 +28,16 @@ function lossDoubt(verification: Verification): string | undefined {
   return gap ?? (audit.keys > audit.unread ? undefined : (audit.skipped ?? 'no write was acknowledged'));
 }
 
-export function lostWritesText({ verification, errors }: Results): string {
+export function lostWritesText({ verification, errors, config }: Results): string {
   if (verification === undefined) {
     const misses = errors.reduce((sum, { code, count }) => sum + (code === 'own_put_missing' ? count : 0), 0);
     const hint =
       misses === 0 ? '' : `, but ${counted(misses, 'read')} did not find a key that the worker had put`;
-    return `not checked (add --verify)${hint}`;
+    const loads = config.groups === undefined ? [config] : Object.values(config.groups);
+    const hasCommands = loads.some(({ operations }) =>
+      operations.some(({ command }) => command !== undefined),
+    );
+    return `not checked (${hasCommands ? '--verify cannot check custom commands' : 'add --verify'})${hint}`;
   }
   const { count = 0, keys = 0, overwritten = 0 } = verification.lostWrites ?? {};
   const doubt = lossDoubt(verification);
