@@ -2,7 +2,9 @@
 
 import { readFileSync } from 'node:fs';
 import { type Profiler, Session } from 'node:inspector';
-import { SourceMap } from 'node:module';
+import { findSourceMap, SourceMap } from 'node:module';
+import { basename } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { readKernelFile } from '../../platform/cpu-times.js';
 import { addTime, frameOf, type Stacks, sumOf, totalNs } from '../../results/stacks.js';
 import { awaitBaton } from './paired/baton.js';
@@ -23,9 +25,14 @@ const periodUsMin = 1000;
 export class V8Sampler {
   readonly #session = new Session();
   readonly #marks: Partial<Record<Edge, Mark>> = {};
+  readonly #userFiles: readonly string[];
 
-  /** Starting blocks the thread for a while, so it must happen before the load. */
-  constructor(periodUs: number) {
+  /**
+   * Starting blocks the thread for a while, so it must happen before the load. The functions in `userFiles`, which
+   * are real paths, are named with their line.
+   */
+  constructor(periodUs: number, userFiles: readonly string[] = []) {
+    this.#userFiles = userFiles;
     this.#session.connect();
     this.#session.post('Profiler.enable');
     this.#session.post('Profiler.setSamplingInterval', { interval: Math.max(periodUsMin, periodUs) });
@@ -48,7 +55,11 @@ export class V8Sampler {
       const { profile } = answer;
       // V8 and libuv share their clock only on Linux.
       const aheadUs = process.platform === 'linux' ? 0 : profile.endTime - now.atUs;
-      stacks = v8Stacks(profile, { fromUs: from.atUs + aheadUs, toUs: to.atUs + aheadUs, cpuNs });
+      stacks = v8Stacks(
+        profile,
+        { fromUs: from.atUs + aheadUs, toUs: to.atUs + aheadUs, cpuNs },
+        this.#userFiles,
+      );
     });
     this.#session.disconnect();
     const othersNs = to.processNs - from.processNs - cpuNs;
@@ -73,8 +84,9 @@ function markNow(): Mark {
 export function v8Stacks(
   { nodes, samples = [], timeDeltas = [], startTime }: Profiler.Profile,
   { fromUs, toUs, cpuNs }: { fromUs: number; toUs: number; cpuNs: number },
+  userFiles: readonly string[] = [],
 ): Stacks {
-  const working = workingStacks(nodes);
+  const working = workingStacks(nodes, userFiles);
   const counts: Stacks = new Map();
   let atUs = startTime;
   let workedNs = 0;
@@ -91,13 +103,16 @@ export function v8Stacks(
 }
 
 /** Returns the stack of every node in which the thread was not waiting. */
-function workingStacks(nodes: readonly Profiler.ProfileNode[]): Map<number, string> {
+function workingStacks(
+  nodes: readonly Profiler.ProfileNode[],
+  userFiles: readonly string[],
+): Map<number, string> {
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const stacks = new Map<number, string>();
   const visit = (id: number, callers: string): void => {
     const { callFrame, children = [] } = byId.get(id)!;
     if (['(idle)', awaitBaton.name].includes(callFrame.functionName)) return;
-    const stack = callers + v8Frame(callFrame);
+    const stack = callers + (userFrame(callFrame, userFiles) ?? v8Frame(callFrame));
     stacks.set(id, stack);
     for (const child of children) visit(child, `${stack};`);
   };
@@ -106,6 +121,19 @@ function workingStacks(nodes: readonly Profiler.ProfileNode[]): Map<number, stri
 }
 
 type CallFrame = Profiler.ProfileNode['callFrame'];
+
+/** A service has several functions called `run`, and only their lines tell them apart. */
+function userFrame(frame: CallFrame, userFiles: readonly string[]): string | undefined {
+  const { functionName, url, lineNumber, columnNumber } = frame;
+  const path = userFiles.length > 0 && url.startsWith('file:') ? fileURLToPath(url) : url;
+  if (!userFiles.includes(path)) return undefined;
+  // tsx compiles a TypeScript file into one line, and registers its source map with Node.js.
+  const entry = (findSourceMap(url) ?? findSourceMap(path))?.findEntry(lineNumber, columnNumber);
+  const [source, line] =
+    entry && 'originalLine' in entry ? [entry.originalSource, entry.originalLine] : [path, lineNumber];
+  const file = basename(source.startsWith('file:') ? fileURLToPath(source) : source);
+  return frameOf(functionName || '(anonymous)', { file: `${file}:${line + 1}` });
+}
 
 function v8Frame(frame: CallFrame): string {
   const { functionName, url } = frame;

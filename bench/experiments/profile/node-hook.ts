@@ -16,7 +16,8 @@ export function serveProfiler(path: string): void {
     .on('line', (line) => {
       if (line === 'from' || line === 'to') return sampler?.mark(line);
       if (line === 'stop') return answer([...(sampler?.stop('process') ?? [])]);
-      sampler = new V8Sampler(Number(line.slice('start '.length)));
+      const { periodUs, userFiles } = JSON.parse(line.slice('start '.length));
+      sampler = new V8Sampler(periodUs, userFiles);
       return answer(true);
     });
 }

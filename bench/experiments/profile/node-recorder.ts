@@ -39,9 +39,9 @@ export class NodeRecorder implements Recorder {
     return [...this.#hooks].flatMap(({ pid }) => pid ?? []);
   }
 
-  async start(pids: readonly number[], periodUs: number): Promise<void> {
+  async start(pids: readonly number[], periodUs: number, userFiles: readonly string[]): Promise<void> {
     this.#sampling = [...this.#hooks].filter(({ pid }) => pids.includes(pid!));
-    await this.#ask(`start ${periodUs}`);
+    await this.#ask(`start ${JSON.stringify({ periodUs, userFiles })}`);
   }
 
   mark(edge: Edge): void {

@@ -1,4 +1,5 @@
 // Chooses what to profile in one run, and with which profiler.
+import { realpathSync } from 'node:fs';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { allowInlining } from '../../../platform/v8-flags.js';
 import type { Profile } from '../../../results/profile.js';
@@ -13,6 +14,7 @@ import type { LoadHost } from '../../load/load-threads.js';
 import type { RunProfiler } from '../../run/run-profiler.js';
 import { GuardedFolder } from '../../stores/guarded-folder.js';
 import { listeningProcesses } from '../../stores/listening-processes.js';
+import { moduleFiles } from '../../stores/module-files.js';
 import { processTree } from '../../stores/process-tree.js';
 import type { StartedStore } from '../../stores/started-store.js';
 import type { SeriesRun } from '../series/series.js';
@@ -72,7 +74,12 @@ export class Profiler implements RunProfiler {
       const hooked = this.#node.pids.filter((pid) => serving.length === 0 || serving.includes(pid));
       if (hooked.length > 0) {
         this.#recorder = this.#node;
-        return this.#node.start(hooked, periodUsOf(plan));
+        const userFiles = (plan.store?.modules ?? []).flatMap(({ path }) => moduleFiles(path));
+        return this.#node.start(
+          hooked,
+          periodUsOf(plan),
+          userFiles.map((file) => realpathSync(file)),
+        );
       }
       if (process.platform !== 'linux') throw new RkvError('this store needs perf, which runs only on Linux');
       if (pids.length === 0)

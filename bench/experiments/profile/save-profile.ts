@@ -24,7 +24,9 @@ export async function saveProfile(
   { confidence, ...about }: About,
   recorded: readonly RecordedSide[],
 ): Promise<Profile> {
-  const stacks = withSharedFiles(recorded.map(({ recordings }) => recordings.map((pair) => pair.stacks)));
+  const stacks = withSharedLines(
+    withSharedFiles(recorded.map(({ recordings }) => recordings.map((pair) => pair.stacks))),
+  );
   const means = stacks.map((pairs) => sumOf(pairs, 1 / pairs.length));
   const [baseline, candidate] = stacks as [Stacks[], Stacks[]?];
   const roles = candidate === undefined ? [''] : ['.baseline', '.candidate'];
@@ -50,10 +52,39 @@ function withSharedFiles(sides: readonly Stacks[][]): Stacks[][] {
     (pairs) => new Set([...sumOf(pairs).keys()].flatMap((stack) => stack.match(fileOfFrame) ?? [])),
   );
   const ifShared = (file: string): string => (files.every((side) => side.has(file)) ? file : '');
+  return renameStacks(sides, (stack) => stack.replace(fileOfFrame, ifShared));
+}
+
+const frameWithLine = /(?<=^|;)([^;]+) \(([^;]+):(\d+)\)(?=;|$)/g;
+
+/**
+ * An edit moves functions to other lines, so two sides are compared by name. Functions that share a name become one,
+ * which gets all their places in the last side that has them, as in `run (hits.ts:26,38)`.
+ */
+function withSharedLines(sides: Stacks[][]): Stacks[][] {
+  if (sides.length === 1) return sides;
+  const places = new Map(sides.flatMap((pairs) => [...placesByName(sumOf(pairs))]));
+  return renameStacks(sides, (stack) =>
+    stack.replace(frameWithLine, (_, name) => `${name} (${places.get(name)})`),
+  );
+}
+
+function placesByName(stacks: Stacks): Map<string, string> {
+  const found = new Map<string, Map<string, Set<number>>>();
+  for (const stack of stacks.keys())
+    for (const [, name = '', file = '', line] of stack.matchAll(frameWithLine)) {
+      const files = found.get(name) ?? new Map<string, Set<number>>();
+      found.set(name, files.set(file, (files.get(file) ?? new Set<number>()).add(Number(line))));
+    }
+  const textOf = ([file, lines]: [string, Set<number>]) => `${file}:${[...lines].sort((a, b) => a - b)}`;
+  return new Map([...found].map(([name, files]) => [name, [...files].map(textOf).sort().join(' ')]));
+}
+
+function renameStacks(sides: readonly Stacks[][], rename: (stack: string) => string): Stacks[][] {
   return sides.map((pairs) =>
     pairs.map((stacks) => {
       const renamed: Stacks = new Map();
-      for (const [stack, ns] of stacks) addTime(renamed, stack.replace(fileOfFrame, ifShared), ns);
+      for (const [stack, ns] of stacks) addTime(renamed, rename(stack), ns);
       return renamed;
     }),
   );
