@@ -54,19 +54,17 @@ export function moduleProblems(
 }
 
 interface ModuleUse {
-  readonly hasCommands: boolean;
+  /** Whether the load has custom commands, or a custom driver that could send them. */
+  readonly mayCall: boolean;
   readonly isVerified: boolean;
 }
 
 /** Warns if the results would seem to be about a module that the load never calls. */
-export function moduleNotes(
-  modules: readonly ServerModule[],
-  { hasCommands, isVerified }: ModuleUse,
-): string[] {
+export function moduleNotes(modules: readonly ServerModule[], { mayCall, isVerified }: ModuleUse): string[] {
   const called = modules.find(({ kind }) => kind !== 'storage');
-  if (called === undefined || hasCommands) return [];
-  const subject = isVerified ? 'this run measures and verifies' : 'this run measures';
-  return [
-    `No operation calls a command of --${called.kind}, so ${subject} only the built-in commands. To call one, add --command 'NAME=COMMAND {key}'.`,
-  ];
+  if (called === undefined || mayCall) return [];
+  const problem = `No operation calls a command of --${called.kind}, so this run measures only the built-in commands`;
+  return isVerified
+    ? [`${problem}, and --verify says nothing about the module. It cannot check custom commands.`]
+    : [`${problem}. Add one with --command 'NAME=COMMAND {key}'.`];
 }

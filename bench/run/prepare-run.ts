@@ -5,6 +5,7 @@ import { ConfigurationError, type ConfigurationProblem } from '../../platform/co
 import { type BenchPlan, driverNameOf, type GroupPlan, resolveStorePlan } from '../config/bench-plan.js';
 import { groupPlans } from '../config/client-groups.js';
 import { readFlags } from '../config/config-layer.js';
+import { isCustomDriver } from '../config/custom-drivers.js';
 import type { Driver } from '../config/driver.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
 import type { BenchFlags } from '../config/flags.js';
@@ -96,7 +97,9 @@ export async function prepareRun(
     ...setupNotes(plan, found.driver),
     ...loads.flatMap(pathNotes),
     ...moduleNotes(store?.modules ?? [], {
-      hasCommands: loads.some(({ operations }) => operations.some(({ command }) => command !== undefined)),
+      mayCall:
+        isCustomDriver(found.driver) ||
+        loads.some(({ operations }) => operations.some(({ command }) => command !== undefined)),
       isVerified: plan.verify !== undefined,
     }),
     ...instanceNotes({ plan, found }),
