@@ -91,6 +91,26 @@ export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
     });
 }
 
+/**
+ * Whether the load may call a service of an rkv cluster, whose keys DBSIZE and SCAN do not see. The commands of
+ * `--vnode` have such names too, and only the server can tell them apart.
+ */
+export function mayCallService({
+  driver,
+  operations,
+  preload,
+}: Pick<WholePlan, 'operations' | 'preload'> & { driver: string }): boolean {
+  const commands = [...operations, preload].flatMap((one) => one?.command?.commands ?? []);
+  return driver === 'rkv' && commands.some(([name]) => /^[\w-]+\../.test(String(name?.[0])));
+}
+
+export function cleanUpNotes(plan: WholePlan & { driver: string }): string[] {
+  if (plan.cleanUp !== true || !mayCallService(plan)) return [];
+  return [
+    "--clean-up cannot see or delete a service's keys; remove them with a command of the service in --teardown.",
+  ];
+}
+
 function hasOtherKeys(words: StoreCommand, prefix: string): boolean {
   const hasPrefix = (word: StoreCommand[number]): boolean =>
     word.includes(keySlot) || (typeof word[0] === 'string' && word[0].startsWith(prefix));

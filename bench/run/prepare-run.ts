@@ -15,7 +15,7 @@ import {
   type Setting,
   settingsIn,
 } from '../config/overridden-settings.js';
-import { pathNotes, prefixNotes, setupNotes } from '../config/plan-data.js';
+import { cleanUpNotes, pathNotes, prefixNotes, setupNotes } from '../config/plan-data.js';
 import { type ConfigSource, ResolvedConfig } from '../config/resolved-config.js';
 import type { BenchConfigInput } from '../config/schema.js';
 import { moduleNotes } from '../config/server-modules.js';
@@ -94,6 +94,7 @@ export async function prepareRun(
     ...fromFile.notes,
     ...[...overridden].map(overriddenNote),
     ...loads.flatMap((load) => prefixNotes(load, found.driver)),
+    ...loads.flatMap(cleanUpNotes),
     ...setupNotes(plan, found.driver),
     ...loads.flatMap(pathNotes),
     ...moduleNotes(store?.modules ?? [], {

@@ -93,6 +93,17 @@ test(
           number,
         ][];
         expect(top.reduce((sum, [, count]) => sum + count, 0)).toBe(operations.add!.ok);
+
+        const existing = [
+          '--endpoint',
+          `127.0.0.1:${cluster.members[0].clientPort}`,
+          '--key-prefix',
+          'b:',
+          '--clean-up',
+        ];
+        const preview = await callRkv(['bench', 'run', ...existing, ...add, '--dry-run'], folder);
+        expect(preview.stdout).toContain('holds 0 keys apart from those of services');
+        expect(preview.stderr).toContain("--clean-up cannot see or delete a service's keys");
       } finally {
         await cluster.stop();
       }

@@ -2,6 +2,7 @@
 import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
 import type { GroupPlan } from '../../config/bench-plan.js';
 import type { Driver, StoreMaintenance } from '../../config/driver.js';
+import { mayCallService } from '../../config/plan-data.js';
 import { isSqlDialect } from '../../workload/custom-commands/sql-text.js';
 
 export interface StoreContents {
@@ -47,7 +48,8 @@ export function describePlace(plan: GroupPlan, { place, keys }: StoreContents = 
   const [first = `the ${plan.driver} store`, ...others] = new Set(plan.endpoints.map(formatEndpoint));
   const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
   const verb = others.length > 0 && place === undefined ? 'hold' : 'holds';
+  const unseen = mayCallService(plan) ? ' apart from those of services' : '';
   const holds =
-    keys === undefined ? '' : `, which ${verb} ${formatCount(keys)} ${keys === 1 ? 'key' : 'keys'}`;
+    keys === undefined ? '' : `, which ${verb} ${formatCount(keys)} ${keys === 1 ? 'key' : 'keys'}${unseen}`;
   return `${where}${place === undefined ? '' : `, ${place}`}${holds}`;
 }

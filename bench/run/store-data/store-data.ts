@@ -9,6 +9,7 @@ import { oneLine } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import { formatCount } from '../../../results/text/formats.js';
 import type { StoreMaintenance } from '../../config/driver.js';
+import { mayCallService } from '../../config/plan-data.js';
 import type { PlannedCommand } from '../../config/plan-operations.js';
 import { redactedCommands } from '../../config/redact-plan.js';
 import type { FoundDriver } from '../../load/find-driver.js';
@@ -123,7 +124,7 @@ export class StoreData {
     if (answer === null && opened === undefined) await this.#openLoad();
     // A store that is slow to count, or has no estimate yet, is not known to be empty.
     const canCount = opened === undefined || opened.countKeys !== undefined;
-    return { ...answer, mayHoldData: canCount && answer?.keys !== 0 };
+    return { ...answer, mayHoldData: mayCallService(plan) || (canCount && answer?.keys !== 0) };
   }
 
   async #claimPrefix(prefix: string): Promise<void> {
