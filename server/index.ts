@@ -43,4 +43,4 @@ export type {
   ServiceQuery,
   ServiceVnode,
 } from './services/service.js';
-export type { VnodeCommand, VnodeReply, VnodeResult } from './vnode/index.js';
+export type { VnodeCommand, VnodeContext, VnodeReply, VnodeResult } from './vnode/index.js';

@@ -8,9 +8,8 @@ import { type ByteRange, rangeOf } from '../byte-range.js';
 import { flagExpires, flagTombstone, type LinkMessage } from '../protocol/index.js';
 import { isAlive, neverExpires, type RecordView, recordOf } from '../storage/index.js';
 import { copyOfRange } from '../storage/record.js';
-import type { VnodeCommands } from '../vnode/index.js';
 import { notDone, type RequestFailure } from './request-failure.js';
-import { changedValue, isKnownChange, type ValueChange } from './value-change.js';
+import { type CallTarget, changedValue, isKnownChange, type ValueChange } from './value-change.js';
 
 export interface ConditionalUpdate {
   /** Whether the key must exist. An update that keeps the value always needs the key to exist. */
@@ -72,24 +71,19 @@ export type UpdateResult =
     }
   | Extract<UpdateOutcome, { kind: 'refused' }>;
 
-/** `found` is the key's newest record, and `commands` are the custom commands. */
+/** `found` is the key's newest record. */
 export function applyUpdate(
   update: ConditionalUpdate,
   found: RecordView | undefined,
   nowMs: number,
-  commands: VnodeCommands,
+  target: CallTarget,
 ): UpdateResult {
   const old = found !== undefined && isAlive(found, nowMs) ? found : undefined;
   if (update.change === undefined) {
     const returned = update.returnsOld ? old?.value.subarray(old.valueStart, old.valueEnd) : undefined;
     return { kind: 'done', record: updatedRecord(update, old), returned };
   }
-  const changed = changedValue(
-    { kind: update.change, operand: update.value ?? nothing },
-    old,
-    nowMs,
-    commands,
-  );
+  const changed = changedValue({ kind: update.change, operand: update.value ?? nothing }, old, nowMs, target);
   if ('refusal' in changed) return { kind: 'refused', text: changed.refusal };
   return { kind: 'done', record: changed.record, returned: changed.result };
 }

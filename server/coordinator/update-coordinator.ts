@@ -354,7 +354,8 @@ class RunningUpdate implements OpenRequest {
   #decide(): void {
     const { clock, wallMs, held, vnodeCommands } = this.#options;
     const newest = this.#newest;
-    const result = applyUpdate(this.#start.update, newest, wallMs(), vnodeCommands);
+    const { key, update } = this.#start;
+    const result = applyUpdate(update, newest, wallMs(), { key, commands: vnodeCommands });
     if (result.kind === 'refused') {
       this.#end(result);
       return;

@@ -39,12 +39,18 @@ export type ChangedValue =
   /** The change does not apply to the old value, so nothing is written. `refusal` is the error reply. */
   | { readonly refusal: string };
 
+/** What a custom command needs besides the key's record. */
+export interface CallTarget {
+  readonly key: ByteRange;
+  readonly commands: VnodeCommands;
+}
+
 /** `old` is the key's record, if it has a live value. `nowMs` is the wall clock time. */
 type ChangeFunction = (
   operand: ByteRange,
   old: RecordView | undefined,
   nowMs: number,
-  commands: VnodeCommands,
+  target: CallTarget,
 ) => ChangedValue;
 
 const valueChanges: ReadonlyMap<number, ChangeFunction> = new Map<number, ChangeFunction>([
@@ -66,9 +72,9 @@ export function changedValue(
   { kind, operand }: ValueChange,
   old: RecordView | undefined,
   nowMs: number,
-  commands: VnodeCommands,
+  target: CallTarget,
 ): ChangedValue {
-  return valueChanges.get(kind)!(operand, old, nowMs, commands);
+  return valueChanges.get(kind)!(operand, old, nowMs, target);
 }
 
 /** The result is the old value. */
@@ -186,21 +192,25 @@ function mayExpire(oldMs: number, newMs: number, conditions: number): boolean {
 function called(
   operand: ByteRange,
   old: RecordView | undefined,
-  _: number,
-  commands: VnodeCommands,
+  nowMs: number,
+  { key, commands }: CallTarget,
 ): ChangedValue {
-  const result = runCall(
-    commands,
-    operand,
-    old && Buffer.from(old.value.subarray(old.valueStart, old.valueEnd)),
-  );
+  const oldValue = old?.value.subarray(old.valueStart, old.valueEnd);
+  const oldExpiresMs = old?.expiresMs ?? neverExpires;
+  // The command gets copies, because it may change or keep them.
+  const result = runCall(commands, operand, oldValue && Buffer.from(oldValue), {
+    key: Buffer.from(key.bytes.subarray(key.start, key.end)),
+    nowMs: Math.floor(nowMs),
+    expiresAtMs: oldExpiresMs === neverExpires ? undefined : oldExpiresMs,
+  });
   if ('refusal' in result) return result;
-  const { value, reply } = result;
+  const { value = oldValue, expiresAtMs = oldExpiresMs, reply } = result;
+  const hasExpired = typeof result.expiresAtMs === 'number' && result.expiresAtMs <= nowMs;
   if (value === undefined) return { result: reply };
-  return {
-    record: value === null ? recordOf(undefined) : recordOf(rangeOf(value), old?.expiresMs),
-    result: reply,
-  };
+  if (value === null || hasExpired) return { record: recordOf(undefined), result: reply };
+  const expiresMs = expiresAtMs ?? neverExpires;
+  if (result.value === undefined && expiresMs === oldExpiresMs) return { result: reply };
+  return { record: recordOf(rangeOf(value), expiresMs), result: reply };
 }
 
 function withValue(value: Buffer, old: RecordView | undefined): ChangedValue {

@@ -1,8 +1,9 @@
 /** Custom commands on simulated clusters are applied once and survive handoff and member loss. */
-import { describe, expect, it, test } from 'vitest';
+import { describe, expect, expectTypeOf, it, test } from 'vitest';
 import counter from '../../bin/templates/vnode.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
-import { checkedVnode } from './vnode-definition.js';
+import type { VnodeCommand } from '../vnode/index.js';
+import { checkedVnode, defineVnode } from './vnode-definition.js';
 
 const vnodeCommands = checkedVnode(counter, 'templates/vnode.ts');
 
@@ -54,6 +55,99 @@ describe('a custom counter', () => {
     expect(ask(cluster, 0, 'COUNTER.ADD c x')).toBe('ERR the counter and the amount must be integers');
     expect(ask(cluster, 0, 'COUNTER.SUB c 1')).toMatch(/^ERR unknown command 'COUNTER.SUB'/);
     expect(ask(cluster, 0, 'EXISTS c')).toBe('0');
+  });
+});
+
+describe('the key and the expiry', () => {
+  const named: Record<string, number | null | undefined> = { keep: undefined, never: null, zero: 0 };
+  const timeOf = (word: Buffer | undefined, nowMs: number) =>
+    String(word) in named ? named[String(word)] : nowMs + Number(word);
+  const definition = defineVnode({
+    'MY.SET': {
+      arguments: [1, 2],
+      run: (_, [time, value], { nowMs }) => ({ value, expiresAtMs: timeOf(time, nowMs), reply: 'done' }),
+    },
+    'MY.DELETE': { run: (_, __, { nowMs }) => ({ value: null, expiresAtMs: nowMs + 5000, reply: 'done' }) },
+    'MY.EXPIRY': { isReadOnly: true, run: (_, __, { expiresAtMs }) => ({ reply: expiresAtMs ?? 'none' }) },
+    'MY.KEY': { isReadOnly: true, run: (_, __, { key }) => ({ reply: key.toString('hex') }) },
+    'MY.SCRIBBLE': {
+      run(value, _, { key, nowMs }) {
+        for (const bytes of [key, value]) bytes?.fill('x');
+        return { expiresAtMs: nowMs + 100_000, reply: 'done' };
+      },
+    },
+  });
+
+  function start() {
+    const cluster = new SimulatedCluster({
+      nodes: 3,
+      seed: 6,
+      vnodeCommands: checkedVnode(definition, 'my.ts'),
+    });
+    cluster.form();
+    let calls = 0;
+    return { cluster, send: (command: string) => ask(cluster, calls++ % 3, command) };
+  }
+
+  it('gives a command its key through any node', () => {
+    const { send } = start();
+    for (const key of ['k', 'k', 'k', '{tag}long:key'])
+      expect(send(`MY.KEY ${key}`)).toBe(Buffer.from(key).toString('hex'));
+  });
+
+  it('sets, keeps and removes an expiry, with or without a new value', () => {
+    const { send } = start();
+    const steps = [
+      ['MY.SET k 100000', '-2', undefined],
+      ['MY.SET k 100000 one', '100', 'one'],
+      ['MY.SET k keep two', '100', 'two'],
+      ['MY.SET k keep', '100', 'two'],
+      ['MY.SET k 200000', '200', 'two'],
+      ['MY.SET k never', '-1', 'two'],
+      ['MY.SCRIBBLE k', '100', 'two'],
+      ['MY.SET k never three', '-1', 'three'],
+      ['MY.SET k -1', '-2', undefined],
+      ['MY.SET k keep four', '-1', 'four'],
+      ['MY.SET k zero', '-2', undefined],
+      ['MY.SET k zero five', '-2', undefined],
+      ['MY.SET k 100000 six', '100', 'six'],
+      ['MY.DELETE k', '-2', undefined],
+    ] as const;
+    for (const [command, ttl, value] of steps) {
+      expect([send(command), send('TTL k')], command).toEqual(['done', ttl]);
+      expect(send('GET k'), command).toBe(value ?? send('GET missing'));
+    }
+  });
+
+  it('agrees with the built-in commands, and lets the value expire', () => {
+    const { cluster, send } = start();
+    expect(send('MY.EXPIRY k')).toBe('none');
+    send('SET k v');
+    expect(send('MY.EXPIRY k')).toBe('none');
+    send('PEXPIRE k 50000');
+    expect(send('MY.EXPIRY k')).toBe(send('PEXPIRETIME k'));
+    send('MY.SET k 2000');
+    const leftMs = Number(send('PTTL k'));
+    expect(leftMs).toBeGreaterThan(1500);
+    expect(leftMs).toBeLessThan(2500);
+    cluster.runUntil('the expiry', () => send('PTTL k') === '-2');
+    expect(send('MY.EXPIRY k')).toBe('none');
+  });
+
+  it('lets a test call a command without the third argument', () => {
+    const annotated: VnodeCommand = { run: (value) => ({ reply: value ?? null }) };
+    expect(annotated.run(undefined, [])).toEqual({ reply: null });
+    expect(counter['COUNTER.ADD']!.run(undefined, [Buffer.from('5')])).toEqual({ value: 5, reply: 5 });
+    defineVnode({
+      'A.B': {
+        run(_, __, { key, nowMs, expiresAtMs }) {
+          expectTypeOf(key).toEqualTypeOf<Buffer>();
+          expectTypeOf(nowMs).toEqualTypeOf<number>();
+          expectTypeOf(expiresAtMs).toEqualTypeOf<number | undefined>();
+          return { reply: null };
+        },
+      },
+    });
   });
 });
 

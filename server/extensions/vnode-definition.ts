@@ -23,6 +23,9 @@ export type VnodeDefinition = Readonly<Record<string, VnodeCommand>>;
  *       return { value: sum, reply: sum };
  *     },
  *   },
+ *   'SESSION.TOUCH': {
+ *     run: (value, _, { nowMs }) => ({ expiresAtMs: nowMs + 60_000, reply: value !== undefined }),
+ *   },
  * });
  */
 export function defineVnode(definition: VnodeDefinition): VnodeDefinition {

@@ -23,6 +23,7 @@ export {
   runCall,
   type VnodeCommand,
   type VnodeCommands,
+  type VnodeContext,
   type VnodeReply,
   type VnodeResult,
   writeCallReply,

@@ -11,6 +11,7 @@ import {
 } from './vnode-commands.js';
 
 const bytesMax = 100;
+const context = { key: Buffer.from('k'), nowMs: 1000 };
 
 /** Sends a call between two nodes in the middle of a frame. Returns the key's new value and the reply. */
 function call(command: Partial<VnodeCommand>, value?: string, ...args: string[]) {
@@ -22,7 +23,7 @@ function call(command: Partial<VnodeCommand>, value?: string, ...args: string[])
   const frame = Buffer.concat([Buffer.from('before'), bytes, Buffer.from('behind')]);
   const operand = { bytes: frame, start: 6, end: 6 + bytes.length };
   const commands = new Map([['my.command', command as VnodeCommand]]);
-  const result = runCall(commands, operand, value === undefined ? undefined : Buffer.from(value));
+  const result = runCall(commands, operand, value === undefined ? undefined : Buffer.from(value), context);
   if ('refusal' in result) return result.refusal;
   return [result.value === undefined ? 'kept' : String(result.value), replyText(result.reply)];
 }
@@ -50,7 +51,7 @@ describe('a custom command', () => {
           seen = all;
           return { reply: null };
         };
-        runCall(new Map([['a.b', { run }]]), encodeCall('a.b', given, 1), undefined);
+        runCall(new Map([['a.b', { run }]]), encodeCall('a.b', given, 1), undefined, context);
         expect(seen).toEqual(given);
       }),
     );
@@ -91,12 +92,32 @@ describe('a custom command', () => {
         /^ERR the new value has 101 bytes, but the limit is 100$/,
       ],
       [{ isReadOnly: true, run: () => ({ value: 'v', reply: 1 }) }, /^ERR a read-only command/],
+      [{ isReadOnly: true, run: () => ({ expiresAtMs: 5, reply: 1 }) }, /^ERR a read-only .* expiresAtMs$/],
+      [
+        { isReadOnly: true, run: () => ({ expiresAtMs: null, reply: 1 }) },
+        /^ERR a read-only .* expiresAtMs$/,
+      ],
     ];
     for (const [command, message] of problems) expect(call(command, 'a')).toMatch(message);
   });
 
+  it.each([
+    [Number.NaN, 'NaN'],
+    [Number.POSITIVE_INFINITY, 'Infinity'],
+    [2 ** 53, '9007199254740992'],
+    [-1, '-1'],
+    [1.5, '1.5'],
+    ['5000', 'string'],
+    [5000n, 'bigint'],
+    [new Date(5000), 'object'],
+  ])('writes nothing if its expiry is %s', (expiresAtMs, shown) => {
+    expect(call({ run: () => ({ value: 'v', expiresAtMs: expiresAtMs as number, reply: 1 }) })).toBe(
+      `ERR expiresAtMs must be a Unix time in whole milliseconds, or null, got ${shown}`,
+    );
+  });
+
   it('is rejected by a member that does not define it', () => {
-    const result = runCall(new Map(), encodeCall('my.command', [], 1), undefined);
+    const result = runCall(new Map(), encodeCall('my.command', [], 1), undefined, context);
     expect(result).toEqual({
       refusal: expect.stringMatching(/^UNAVAILABLE .* MY\.COMMAND: .* nothing was done\.$/),
     });

@@ -3,8 +3,8 @@
  * between nodes.
  *
  * A command operates on one key, whose value is its only state. It maps the current value and the arguments
- * to a new value and a reply. It runs once, on the member that coordinates the key's updates, and the
- * replicas receive the result as an ordinary put. A vnode therefore has no state other than its records, and
+ * to a new value, an expiry and a reply. It runs once, on the member that coordinates the key's updates, and
+ * the replicas receive the result as an ordinary put. A vnode therefore has no state other than its records, and
  * quorums, fallbacks, handoff and repair treat the result like any other value.
  */
 import { reasonOf } from '../../platform/rkv-error.js';
@@ -19,8 +19,20 @@ export interface VnodeCommand {
   /**
    * Runs the command. `value` is undefined if the key does not exist. The function must be synchronous, and
    * blocks the node's other requests. If it throws, the client gets the error and nothing is written.
+   *
+   * A server always passes one `context`. It is declared as a rest parameter so that a command can destructure
+   * it, while a test can omit it for a command that does not use it.
    */
-  run(value: Buffer | undefined, args: readonly Buffer[]): VnodeResult;
+  run(value: Buffer | undefined, args: readonly Buffer[], ...context: VnodeContext[]): VnodeResult;
+}
+
+/** The third argument of a command's `run`. */
+export interface VnodeContext {
+  readonly key: Buffer;
+  /** The Unix time in milliseconds on the member that runs the command. */
+  readonly nowMs: number;
+  /** When the value expires, as a Unix time in milliseconds. Undefined if there is no value or no expiry. */
+  readonly expiresAtMs?: number | undefined;
 }
 
 export interface VnodeResult {
@@ -28,6 +40,11 @@ export interface VnodeResult {
   readonly reply: VnodeReply;
   /** The key's new value. Null deletes the key, and undefined leaves it unchanged. */
   readonly value?: string | number | Uint8Array | null | undefined;
+  /**
+   * The key's new expiry, as a Unix time in whole milliseconds. Null removes the expiry, and undefined leaves it
+   * unchanged. As with PEXPIREAT, a time that has passed deletes the key, and a key without a value gets no expiry.
+   */
+  readonly expiresAtMs?: number | null | undefined;
 }
 
 export type VnodeReply = string | number | bigint | boolean | Uint8Array | null | readonly VnodeReply[];
@@ -39,6 +56,8 @@ export type CallResult =
   | {
       /** Null deletes the key, and undefined leaves it unchanged. */
       readonly value: Buffer | null | undefined;
+      /** Null removes the expiry, and undefined leaves it unchanged. */
+      readonly expiresAtMs: number | null | undefined;
       /** The encoded reply, for `writeReply`. */
       readonly reply: Buffer;
     }
@@ -61,6 +80,7 @@ export function runCall(
   commands: VnodeCommands,
   { bytes, start, end }: ByteRange,
   value: Buffer | undefined,
+  context: VnodeContext,
 ): CallResult {
   const parts: Buffer[] = [];
   for (let at = start + 4; at + 4 <= end; ) {
@@ -72,7 +92,7 @@ export function runCall(
   const command = commands.get(String(name));
   if (command === undefined) return { refusal: missingText(String(name)) };
   try {
-    return resultOf(command, command.run(value, args), bytes.readUInt32BE(start));
+    return resultOf(command, command.run(value, args, context), bytes.readUInt32BE(start));
   } catch (error) {
     return { refusal: `ERR ${reasonOf(error).slice(0, errorLengthMax)}` };
   }
@@ -87,15 +107,24 @@ function resultOf(command: VnodeCommand, result: VnodeResult, valueBytesMax: num
   if (result instanceof Promise) result.catch(() => {});
   if (typeof result !== 'object' || result === null || !('reply' in result))
     throw new Error('the command must return { reply } or { value, reply }, not a promise');
-  const { value, reply } = result;
+  const { value, expiresAtMs, reply } = result;
   if (command.isReadOnly === true && value !== undefined)
     throw new Error('a read-only command must not return a value');
+  if (command.isReadOnly === true && expiresAtMs !== undefined)
+    throw new Error('a read-only command must not return expiresAtMs');
+  if (expiresAtMs !== undefined && expiresAtMs !== null) checkExpiry(expiresAtMs);
   const bytes = typeof value === 'number' || typeof value === 'string' ? Buffer.from(String(value)) : value;
   if (bytes !== undefined && bytes !== null && !(bytes instanceof Uint8Array))
     throw new Error(`the command must return a string or bytes as its value, got ${typeof value}`);
   if (bytes && bytes.length > valueBytesMax)
     throw new Error(`the new value has ${bytes.length} bytes, but the limit is ${valueBytesMax}`);
-  return { value: bytes && Buffer.from(bytes), reply: encodeReply(reply) };
+  return { value: bytes && Buffer.from(bytes), expiresAtMs, reply: encodeReply(reply) };
+}
+
+function checkExpiry(expiresAtMs: number): void {
+  if (Number.isSafeInteger(expiresAtMs) && expiresAtMs >= 0) return;
+  const given = typeof expiresAtMs === 'number' ? expiresAtMs : typeof expiresAtMs;
+  throw new Error(`expiresAtMs must be a Unix time in whole milliseconds, or null, got ${given}`);
 }
 
 const tags = { null: 0, integer: 1, bytes: 2, array: 3 } as const;
