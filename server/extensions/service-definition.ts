@@ -32,31 +32,46 @@ export function defineService<State, Commands, Queries, Data extends Encoded = E
   return definition;
 }
 
+/** Returns an error function that tells a missing field from a wrong one. */
+const mustBe = (expected: string) => (issue: { input?: unknown }) =>
+  issue.input === undefined ? `is missing; it must be ${expected}` : `must be ${expected}`;
+
+const wordRule = 'must start with a letter, and have at most 64 letters, digits, _ and -';
 const word = z
-  .string('must be a string')
-  .regex(/^[a-z][a-z0-9_-]{0,63}$/i, 'must be a word of letters, digits, _ and -');
-const anyFunction = z.custom<(...values: unknown[]) => never>(
-  (value) => typeof value === 'function',
-  'must be a function',
+  .string({ error: mustBe("a string, such as 'hits'") })
+  .regex(/^[a-z][a-z0-9_-]{0,63}$/i, wordRule);
+const serviceName = word.refine(
+  (name) => name.toLowerCase() !== 'rkv',
+  'must not be "rkv", which the built-in commands use',
 );
+
+/** Returns the rule that a service's name breaks, if it breaks one. */
+export function serviceNameProblem(name: string): string | undefined {
+  return serviceName.safeParse(name).error?.issues[0]?.message;
+}
+
+const anyFunction = z.custom<(...values: unknown[]) => never>((value) => typeof value === 'function', {
+  error: mustBe('a function'),
+});
 const syncFunction = anyFunction.refine(
   (run) => !types.isAsyncFunction(run),
   'must be synchronous; remove "async"',
 );
 const flag = z.boolean('must be true or false').optional();
 const count = z.int().min(0);
+const countOrRange = z.union([
+  count,
+  z.tuple([count, z.union([count, z.literal(Number.POSITIVE_INFINITY)])]).refine(([a, b]) => a <= b),
+]);
 const range = (most: number) => {
   const error = `must be a whole number from 1 to ${most}`;
   return z.int(error).min(1, error).max(most, error).optional();
 };
 const limits = {
   arguments: z
-    .union(
-      [
-        count,
-        z.tuple([count, z.union([count, z.literal(Number.POSITIVE_INFINITY)])]).refine(([a, b]) => a <= b),
-      ],
-      'must be a number or [min, max]',
+    .custom<z.output<typeof countOrRange>>(
+      (given) => countOrRange.safeParse(given).success,
+      'must be a whole number from 0, or [min, max] with min <= max',
     )
     .optional(),
   timeoutMs: range(requestLimitsDefault.quorumTimeoutMsMax),
@@ -69,11 +84,26 @@ function objectOf<Shape extends z.ZodRawShape>(
 ): z.ZodObject<Shape, z.core.$strict> {
   return z.strictObject(shape, {
     error: (issue) => {
-      if (issue.code !== 'unrecognized_keys') return `must be ${expected}`;
-      const nearest = nearestName(issue.keys[0]!, Object.keys(shape));
-      const advice =
-        nearest === undefined ? `use ${Object.keys(shape).join(', ')}` : `did you mean "${nearest}"?`;
-      return `has an unknown field "${issue.keys[0]}"; ${advice}`;
+      if (issue.code !== 'unrecognized_keys') return mustBe(expected)(issue);
+      const fields = Object.keys(shape);
+      const problems = issue.keys.map((key) => {
+        const nearest = nearestName(key, fields);
+        const advice =
+          nearest === undefined ? `the fields are ${fields.join(', ')}` : `did you mean "${nearest}"?`;
+        return `has an unknown field "${key}"; ${advice}`;
+      });
+      return problems.join('\n');
+    },
+  });
+}
+
+/** Like `z.record`, with advice for an invalid name. */
+function callsOf<Call extends z.ZodType>(call: Call, expected: string): z.ZodRecord<typeof word, Call> {
+  return z.record(word, call, {
+    error: (issue) => {
+      if (issue.code !== 'invalid_key') return mustBe(expected)(issue);
+      const hasDot = String(issue.input).includes('.');
+      return `has an invalid name; ${hasDot ? "omit the service's name and the dot, which rkv adds" : `it ${wordRule}`}`;
     },
   });
 }
@@ -88,18 +118,15 @@ const querySchema = objectOf(
 );
 const handoffSchema = objectOf(
   { keys: syncFunction, encode: syncFunction, merge: syncFunction, drop: syncFunction },
-  'an object with keys, encode, merge and drop',
+  'an object with keys, encode, merge and drop, or false',
 );
 const serviceSchema = objectOf(
   {
-    name: word.refine(
-      (name) => name.toLowerCase() !== 'rkv',
-      'must not be "rkv", which the built-in commands use',
-    ),
+    name: serviceName,
     replicas: range(replicasMax),
     init: syncFunction.optional(),
-    commands: z.record(word, commandSchema, 'must be an object of commands, each named by one word'),
-    queries: z.record(word, querySchema, 'must be an object of queries, each named by one word').optional(),
+    commands: callsOf(commandSchema, 'an object such as { add(state, key, args) { ... } }'),
+    queries: callsOf(querySchema, 'an object such as { top: { run, combine } }').optional(),
     handoff: z.preprocess((given) => (given === false ? undefined : given), handoffSchema.optional()),
     isDurable: flag,
     stop: syncFunction.optional(),
@@ -110,9 +137,12 @@ const serviceSchema = objectOf(
 /** Validates a module's export as a service. Throws a ServerError with one line per problem. */
 export function checkedService(exported: unknown, source: string): Service {
   const { data, error } = serviceSchema.safeParse(exported);
+  const whole = typeof exported === 'object' && exported !== null ? 'the service' : 'the default export';
   const problems =
     data === undefined
-      ? error.issues.map(({ path, message }) => `${path.join('.') || 'the export'} ${message}`)
+      ? error.issues.flatMap(({ path, message }) =>
+          message.split('\n').map((line) => `${path.join('.') || whole} ${line}`),
+        )
       : conflictsIn(data, (exported as ServiceDefinition).handoff);
   if (data === undefined || problems.length > 0)
     throw definiteError(
@@ -166,13 +196,16 @@ function conflictsIn(
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   const functions = 'handoff: { keys, encode, merge, drop }';
   const problems = [
-    names.length === 0 && 'the service has no commands',
-    twice !== undefined && `two commands or queries are named "${twice}"; rename one of them`,
-    (service.replicas ?? 1) > 1 && !handoff && `replicas are kept alike by merging, so add ${functions}`,
+    names.length === 0 &&
+      'the service has no commands or queries; add one, such as commands: { ping: () => 1 }',
+    twice !== undefined && `two commands or queries are named "${twice}", ignoring case; rename one of them`,
+    (service.replicas ?? 1) > 1 &&
+      !handoff &&
+      `a service with ${service.replicas} replicas needs handoff functions to copy keys between them; add ${functions}, or use one replica`,
     service.init !== undefined &&
       handoff === undefined &&
       (service.replicas ?? 1) === 1 &&
-      `the state would be lost when a partition moves; add ${functions}, or accept that with handoff: false`,
+      `handoff is missing, so the state from init would be lost when a partition moves; add ${functions}, or accept that with handoff: false`,
   ];
   return problems.filter((problem) => problem !== false);
 }
@@ -187,14 +220,14 @@ export function checkServicesFit(
     const shared = [...calls.keys()].find((call) => commands?.has(call));
     return [
       services.findIndex((other) => other.name === name) !== at &&
-        `Two services are named ${name}. Rename one of them.`,
+        `Two services are named ${name}. Rename one of them, or pass its file only once.`,
       shared !== undefined &&
         `Both --vnode and the service ${name} define ${shared.toUpperCase()}. Rename one of them.`,
       replicas > quorum.n &&
-        `The service ${name} has ${replicas} replicas, but the cluster's n is ${quorum.n}. Use --n ${replicas}, or give the service fewer replicas.`,
+        `The service ${name} has ${replicas} replicas, but the cluster keeps at most ${quorum.n} (--n). Start every member with --n ${replicas}, or give the service fewer replicas.`,
       replicas > 1 &&
         consistency === 'atomic' &&
-        `The service ${name} merges its replicas, which cannot be atomic. Use --consistency strict, or give the service one replica.`,
+        `The service ${name} has ${replicas} replicas, but --consistency atomic only supports services with one. Use --consistency strict, or give the service one replica.`,
     ].filter((problem) => problem !== false);
   });
   if (problems.length > 0) throw definiteError('bad-config', problems.join('\n'));
