@@ -16,6 +16,7 @@ export {
   type VnodeAnswer,
 } from './client/index.js';
 export { ServiceClient, type ServiceQuorum, type ServiceQuorumAnswer } from './client/service-client.js';
+export { type SampleCall, serviceConformance } from './extensions/service-conformance.js';
 export { defineService } from './extensions/service-definition.js';
 export { type DefineTest, storageConformance } from './extensions/storage-conformance.js';
 export { defineStorage, type StorageDefinition, type StorageInit } from './extensions/storage-definition.js';
