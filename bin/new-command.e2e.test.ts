@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFile, readdir, readFile } from 'node:fs/promises';
+import { appendFile, mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runRkv, until, withFolder } from '../bench/testing/run-rkv.js';
@@ -57,9 +57,37 @@ test('the storage, command and app templates pass their tests and run in a serve
   });
 });
 
+test('a new service takes its name from its file, and passes its tests', async () => {
+  await withFolder(async (folder) => {
+    await mkdir(join(folder, 'src'));
+    const { stdout } = await runRkv(['new', 'service', 'src/Page-Views'], folder);
+    expect(stdout.trim().split('\n')).toEqual([
+      'Created src/Page-Views.ts, src/Page-Views.test.ts. Test it with: rkv test src/Page-Views.test.ts',
+      'Run it with: rkv cluster --nodes 3 --service ./src/Page-Views.ts',
+      'Call it with: redis-cli -p 7001 PAGE-VIEWS.ADD page 5',
+      "Benchmark it with: rkv bench run --store 'rkv --service ./src/Page-Views.ts' --command 'add=PAGE-VIEWS.ADD {key} 1'",
+    ]);
+    const tested = await runRkv(['test', 'src/Page-Views.test.ts'], folder);
+    expect(tested).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('page-views: a merge can be repeated'),
+    });
+    for (const [name, rule] of [
+      ['2fast', 'must start with a letter'],
+      ['x'.repeat(65), 'at most 64'],
+      ['RKV', 'must not be "rkv"'],
+    ] as const)
+      expect(await runRkv(['new', 'service', name], folder)).toMatchObject({
+        code: 3,
+        stderr: expect.stringContaining(rule),
+      });
+    expect(await readdir(folder)).toEqual(['src']);
+  });
+});
+
 test('nothing suggests npx in a folder where rkv is not installed', async () => {
   await withFolder(async (folder) => {
-    for (const kind of ['driver', 'bench', 'storage', 'vnode', 'app'])
+    for (const kind of ['driver', 'bench', 'storage', 'vnode', 'service', 'app'])
       expect((await runRkv(['new', kind, kind], folder)).stdout).toContain('Run it with: rkv ');
     const files = (await readdir(folder, { recursive: true })).filter((file) => file !== 'app');
     for (const file of files) expect(await readFile(join(folder, file), 'utf8'), file).not.toContain('npx');

@@ -5,9 +5,10 @@ import { basename, dirname, isAbsolute, join } from 'node:path';
 import type { CommandModule } from 'yargs';
 import { ConfigurationError } from '../platform/configuration-error.js';
 import { reasonOf } from '../platform/rkv-error.js';
+import { serviceNameProblem } from '../server/extensions/service-definition.js';
 import { canLinkCommand, commandIn, dependencyFor, root } from './installation.js';
 
-const kinds = ['driver', 'bench', 'storage', 'vnode', 'app'] as const;
+const kinds = ['driver', 'bench', 'storage', 'vnode', 'service', 'app'] as const;
 type Kind = (typeof kinds)[number];
 
 interface NewArguments {
@@ -35,7 +36,7 @@ export default {
 export const newCommand: CommandModule<object, NewArguments> = {
   command: 'new <kind> <name>',
   describe:
-    'Create starter files: a driver, a benchmark configuration (bench), a storage engine, server commands (vnode), or a project with the last two (app)',
+    'Create starter files: a driver, a benchmark configuration (bench), a service, a storage engine, server commands (vnode), or a project with the last two (app)',
   builder: (yargs) =>
     yargs.positional('kind', { type: 'string', choices: kinds, demandOption: true }).positional('name', {
       type: 'string',
@@ -77,6 +78,7 @@ const creations: Readonly<Record<Kind, (name: string, rkv: string) => Creation>>
   }),
   storage: (name, rkv) => extension('storage', name, rkv),
   vnode: (name, rkv) => extension('vnode', name, rkv),
+  service,
   app: (name, rkv) => ({
     files: {
       ...npmFiles(name),
@@ -91,13 +93,35 @@ const creations: Readonly<Record<Kind, (name: string, rkv: string) => Creation>>
 };
 
 function extension(kind: 'storage' | 'vnode', name: string, rkv: string): Creation {
-  const test = extensionText(`${kind}-test`)
-    .replaceAll(`./${kind}.js`, `./${basename(name)}.js`)
-    .replaceAll(`${kind}.test.ts`, `${name}.test.ts`);
   return {
-    files: { [`${name}.ts`]: extensionText(kind), [`${name}.test.ts`]: test },
+    files: { [`${name}.ts`]: extensionText(kind), [`${name}.test.ts`]: testText(kind, name) },
     next: `Test it with: ${rkv} test ${name}.test.ts\nRun it with: ${rkv} server --${kind} ${pathOf(name)}.ts`,
   };
+}
+
+function service(name: string, rkv: string): Creation {
+  const word = basename(name).toLowerCase();
+  const problem = serviceNameProblem(word);
+  if (problem !== undefined) refuse(`"${basename(name)}" cannot name a service: the name ${problem}`);
+  const [file, add] = [`${pathOf(name)}.ts`, `${word.toUpperCase()}.ADD`];
+  return {
+    files: {
+      [`${name}.ts`]: extensionText('service').replace("name: 'hits'", `name: '${word}'`),
+      [`${name}.test.ts`]: testText('service', name),
+    },
+    next: [
+      `Test it with: ${rkv} test ${name}.test.ts`,
+      `Run it with: ${rkv} cluster --nodes 3 --service ${file}`,
+      `Call it with: redis-cli -p 7001 ${add} page 5`,
+      `Benchmark it with: ${rkv} bench run --store 'rkv --service ${file}' --command 'add=${add} {key} 1'`,
+    ].join('\n'),
+  };
+}
+
+function testText(kind: 'storage' | 'vnode' | 'service', name: string): string {
+  return extensionText(`${kind}-test`)
+    .replace(new RegExp(`\\./${kind}\\.([jt]s)'`, 'g'), `./${basename(name)}.$1'`)
+    .replace(`${kind}.test.ts`, () => `${name}.test.ts`);
 }
 
 function pathOf(name: string): string {

@@ -1,5 +1,6 @@
 // Checks the contents of the npm package, and the `rkv` command when it is installed in another project.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   mkdirSync,
   mkdtempSync,
@@ -15,6 +16,8 @@ import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { until } from '../bench/testing/run-rkv.js';
+import { RkvClient } from '../server/index.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -143,6 +146,65 @@ describe('a new app depends on the installed rkv that created it', () => {
       realpathSync(join(project, 'node_modules', 'rkv')),
     );
     expect(npm(app, 'test')).toContain('a write to one node can be read from the others');
+  });
+});
+
+describe('a new service works with the printed commands', () => {
+  let printed: string;
+  const commandTo = (verb: string) => new RegExp(`${verb} it with: (.*)`).exec(printed)![1]!;
+  // npx must fail rather than ask the registry for a package named rkv.
+  const options = () => ({
+    cwd: project,
+    shell: true,
+    env: { ...process.env, npm_config_offline: 'true', npm_config_yes: 'false' },
+  });
+  const run = (command: string) => {
+    const { status, stdout, stderr } = spawnSync(command, { ...options(), encoding: 'utf8' });
+    expect(status, stdout + stderr).toBe(0);
+    return stdout;
+  };
+
+  beforeAll(() => {
+    printed = run('npx rkv new service hits');
+  });
+
+  test('its tests pass', () => {
+    expect(run(commandTo('Test'))).toMatch(/hits: a merge can be repeated.*a node joins/s);
+  });
+
+  test('it runs on three nodes, and answers a call', async () => {
+    const cluster = spawn(`${commandTo('Run')} --base-port 0`, { ...options(), detached: true });
+    const closed = once(cluster, 'close');
+    let output = '';
+    for (const stream of [cluster.stdout, cluster.stderr])
+      stream.on('data', (text) => {
+        output += text;
+      });
+    try {
+      const port = await until('the cluster', () => /node3@\S+ .*:(\d+)/.exec(output)?.[1], 60_000);
+      const client = await RkvClient.connect({ host: '127.0.0.1', port: Number(port) });
+      const words = commandTo('Call').replace('redis-cli -p 7001 ', '').split(' ');
+      expect(await client.send(...words).finally(() => client.close())).toBe(5);
+    } finally {
+      process.kill(-cluster.pid!, 'SIGTERM');
+      await closed;
+    }
+  });
+
+  test('its files and those of custom commands type-check', () => {
+    const typed = join(project, 'typed');
+    mkdirSync(typed);
+    run('npx rkv new service typed/hits && npx rkv new vnode typed/counter');
+    writeFileSync(join(typed, 'package.json'), '{ "type": "module" }');
+    const compilerOptions = {
+      module: 'nodenext',
+      strict: true,
+      noEmit: true,
+      skipLibCheck: true,
+      types: ['node'],
+    };
+    writeFileSync(join(typed, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
+    run(`node "${join(root, 'node_modules', 'typescript', 'bin', 'tsc')}" -p typed`);
   });
 });
 

@@ -17,7 +17,7 @@ const reporters = ['spec', new URL('./test-runner/end-of-tests.js', import.meta.
 
 export const testCommand: CommandModule<object, TestArguments> = {
   command: 'test [paths..]',
-  describe: 'Run the node:test tests of your drivers, storage engines and commands',
+  describe: 'Run the node:test tests of your drivers, services, storage engines and commands',
   builder: (yargs) =>
     yargs
       .positional('paths', {
