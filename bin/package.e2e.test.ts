@@ -191,6 +191,12 @@ describe('a new service works with the printed commands', () => {
     }
   });
 
+  test('it can be benchmarked', () => {
+    const { add } = JSON.parse(run(`${commandTo('Benchmark')} --duration 1s --no-charts --json`)).operations;
+    expect(add).toMatchObject({ failed: 0 });
+    expect(add.ok).toBeGreaterThan(0);
+  });
+
   test('its files and those of custom commands type-check', () => {
     const typed = join(project, 'typed');
     mkdirSync(typed);
