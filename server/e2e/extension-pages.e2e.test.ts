@@ -22,6 +22,24 @@ test('the guide quotes the generated files, and its commands print what it shows
   session.checkTypes();
 }, 900_000);
 
+test("the generated engine hands off the built-in store's keys in the tutorial's join", async () => {
+  const session = newSession();
+  const nodes = [1, 2, 3];
+  const server = 'rkv server --ring-size 16 --storage kv.ts';
+  session.run('rkv new storage kv');
+  await session.step(nodes.map((node) => `${server} --name node${node}@127.0.0.1 --port 700${node}`));
+  for (const node of nodes)
+    session.run(`seq -f 'put k%g v' ${node * 100 - 99} ${node * 100} | rkv console --port 700${node}`);
+  for (const port of [7002, 7003]) session.run(`rkv admin --port ${port} join 127.0.0.1:7001`);
+  await session.step(['rkv admin plan | grep -c ^join'], '2\n');
+  session.run('rkv admin commit');
+  await session.step(
+    ['rkv ping 5'],
+    'pong 6  node3@127.0.0.1  730750818665451459101842416358141509827966271488\n',
+  );
+  await session.step(['redis-cli -p 7001 DBSIZE'], '300\n');
+});
+
 test("the README's service keeps the highest score", async () => {
   const session = newSession();
   const outputs = await session.follow('README.md', { section: 'Your own service' });

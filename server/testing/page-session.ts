@@ -32,7 +32,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const blockPattern = /^```(sh|ts)\n(.*?)^```(?:\n\n```text(?: (figures|excerpt))?\n(.*?)^```)?/gms;
 const serverPattern = /^(?:npx )?rkv (server|cluster)\b/;
 /** These commands change nothing, so they are repeated until the cluster has settled. */
-const repeatablePattern = /rkv admin (plan|member-status|ring|transfers)\b|^sort |KV\.(GET|PING) /;
+const repeatablePattern = /rkv admin (plan|member-status|ring|transfers)\b|^sort |KV\.(GET|PING) |DBSIZE|rkv ping/;
 const isUpdating = process.env.UPDATE === '1';
 const deadlineMs = 120_000;
 
@@ -92,6 +92,12 @@ export class PageSession {
       );
     }
     return outputs;
+  }
+
+  /** Runs commands as if they were a block of the page, with this output. */
+  async step(commands: readonly string[], expected?: string): Promise<void> {
+    const output = await this.#outputOf(commands.join('\n'), (one) => one === (expected ?? one));
+    assert.equal(output, expected ?? output, commands.join('\n'));
   }
 
   /** Runs shell commands, and returns their output. Throws if they fail. */
