@@ -13,12 +13,13 @@ function newSession(): PageSession {
 test('the guide quotes the generated files, and its commands print what it shows', async () => {
   const session = newSession();
   copyFileSync(new URL('../../docs/examples/queue.ts', import.meta.url), join(session.folder, 'queue.ts'));
-  await session.follow('docs/guides/extend-the-cluster.md', {
+  const outputs = await session.follow('docs/guides/extend-the-cluster.md', {
     shortened: (commands) =>
       commands
         .replace('--duration 20s', '--duration 3s --no-charts')
         .replace('5s kill node2 5s', '1s kill node2 500ms'),
   });
+  expect(outputs.join('')).toMatch(/^add +[\d,]+ .*^Faults:\n.* kill node2 /ms);
   session.checkTypes();
 }, 900_000);
 

@@ -31,8 +31,9 @@ import { freePort } from './launched-server.js';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const blockPattern = /^```(sh|ts)\n(.*?)^```(?:\n\n```text(?: (figures|excerpt))?\n(.*?)^```)?/gms;
 const serverPattern = /^(?:npx )?rkv (server|cluster)\b/;
-/** These commands change nothing, so they are repeated until the cluster has settled. */
-const repeatablePattern = /rkv admin (plan|member-status|ring|transfers)\b|^sort |KV\.(GET|PING) |DBSIZE|rkv ping/;
+/** These commands are idempotent, so they are repeated until the cluster has settled. */
+const repeatablePattern =
+  /rkv admin (plan|member-status|ring|transfers)\b|^sort |KV\.(GET|PING) |DBSIZE|rkv (ping|get|put) /;
 const isUpdating = process.env.UPDATE === '1';
 const deadlineMs = 120_000;
 
