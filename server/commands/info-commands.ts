@@ -215,12 +215,15 @@ function documentCommands(
 /**
  * Builds generic documentation for a custom command, because a custom command declares no usage or summary.
  */
-function moduleDoc({ arity, flags }: CommandSpec): CommandDoc {
-  const given = ' argument'.repeat(Math.abs(arity) - 2);
+function moduleDoc({ arity, flags, keys }: CommandSpec): CommandDoc {
+  const hasKey = keys[0] > 0;
+  const given = Array.from({ length: Math.abs(arity) - 1 }, (_, at) =>
+    hasKey && at === 0 ? 'key' : 'argument',
+  );
   const verb = flags.includes('readonly') ? 'Reads' : 'Changes';
   return [
-    `key${given}${arity < 0 ? ' [argument ...]' : ''}`,
-    `${verb} a key, as defined by the server's --vnode module`,
+    [...given, ...(arity < 0 ? ['[argument ...]'] : [])].join(' '),
+    `${verb} ${hasKey ? 'a key' : 'all keys of a service'}, as defined by a module of this server`,
   ];
 }
 

@@ -69,7 +69,7 @@ export class ServiceCommands {
 
   /** Whether the client's current command is a call of a service. */
   has({ reader }: ClientSession): boolean {
-    return this.#specs.length > 0 && (nameAt(reader) > 0 || find(this.#names, reader, 0) !== unknownWord);
+    return this.#specs.length > 0 && (find(this.#names, reader, 0) !== unknownWord || nameAt(reader) > 0);
   }
 
   /** A call may be sent again while its key moves, so it must not start before the client's earlier one has ended. */

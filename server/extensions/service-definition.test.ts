@@ -116,7 +116,7 @@ describe('checkedService', () => {
     ],
     [
       { init: run },
-      `handoff is missing, so the state from init would be lost when a partition moves; add ${functions}, or accept that with handoff: false.`,
+      `handoff is missing, so the state from init would be lost when a partition moves or a node stops; add ${functions}, or accept that with handoff: false.`,
     ],
     [{ init: run, replicas: 3 }, replicated],
     [{ init: run, replicas: 3, handoff: false }, replicated],

@@ -205,7 +205,7 @@ function conflictsIn(
     service.init !== undefined &&
       handoff === undefined &&
       (service.replicas ?? 1) === 1 &&
-      `handoff is missing, so the state from init would be lost when a partition moves; add ${functions}, or accept that with handoff: false`,
+      `handoff is missing, so the state from init would be lost when a partition moves or a node stops; add ${functions}, or accept that with handoff: false`,
   ];
   return problems.filter((problem) => problem !== false);
 }

@@ -173,7 +173,7 @@ test('describes and counts custom commands like those of a Redis module', () => 
   const without = new SimulatedCluster({ nodes: 1, seed: 4 });
   expect(Number(ask(cluster, 0, 'COMMAND COUNT'))).toBe(Number(ask(without, 0, 'COMMAND COUNT')) + 2);
   expect(ask(cluster, 0, 'COMMAND DOCS counter.add')).toBe(
-    "counter.add summary Changes a key, as defined by the server's --vnode module group module " +
+    'counter.add summary Changes a key, as defined by a module of this server group module ' +
       'arguments name key type string name argument type string module counter',
   );
   expect(ask(cluster, 0, 'COMMAND DOCS counter.get')).toMatch(/^counter.get summary Reads a key, /);

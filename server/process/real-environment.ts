@@ -7,10 +7,9 @@ import type { MemberAddress } from '../membership/index.js';
 import type { ClusterSecret } from '../security/cluster-secret.js';
 import { offerProof } from './join-at-start.js';
 import type { NodeStorage } from './node-storage.js';
-import { ServiceFiles } from './service-disk.js';
 
-/** The user's code that a node runs, besides a storage engine. */
-export type Extensions = Pick<Environment, 'vnodeCommands' | 'services'>;
+/** The user's code that a node runs, besides a storage engine, and where its services keep their files. */
+export type Extensions = Pick<Environment, 'vnodeCommands' | 'services' | 'serviceDisk'>;
 
 interface RealEnvironmentOptions {
   storage: NodeStorage;
@@ -46,7 +45,6 @@ export function realEnvironment({
 }: RealEnvironmentOptions): Environment {
   let flushIsDue = false;
   const cpuShare = new CpuShare();
-  const { directory } = storage;
   return {
     nowMs: () => performance.now(),
     wallMs: () => Date.now(),
@@ -55,7 +53,6 @@ export function realEnvironment({
     createStorage: storage.createStorage,
     ...(storage.store !== undefined && { store: storage.store }),
     ...extensions,
-    serviceDisk: directory === undefined ? undefined : (service) => new ServiceFiles(directory, service),
     ...(access !== undefined && { access }),
     connectLink,
     fetchJoinOffer,

@@ -11,6 +11,7 @@
 import {
   closeSync,
   existsSync,
+  fstatSync,
   fsyncSync,
   mkdirSync,
   openSync,
@@ -23,6 +24,7 @@ import {
 } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
 import { crc32 } from 'node:zlib';
 import * as z from 'zod';
 import { pack, unpack } from '../protocol/packed.js';
@@ -32,7 +34,6 @@ import { type SavedKeys, type SavedVnode, type ServiceDisk, vnodeRoles } from '.
 import { syncFolder } from './saved-ring.js';
 
 const header = Buffer.from('rkv service snapshot 1\n');
-const blockBytesMax = 64 * 1024 * 1024;
 
 const vnodeSchema = z.object({
   name: z.string().regex(/^[0-9]+-[0-9a-z]+$/),
@@ -45,6 +46,7 @@ const vnodeSchema = z.object({
 const blockSchema = z.object({
   vnode: vnodeSchema,
   keys: z.array(z.tuple([z.string(), z.union([z.string(), z.instanceof(Buffer)])])),
+  unencoded: z.object({ keys: z.array(z.string()).nullable(), state: z.instanceof(Buffer) }).optional(),
 });
 
 /** Returns the names of the services that have files in a data directory. */
@@ -56,10 +58,14 @@ export function savedServices(directory: string): string[] {
 }
 
 export class ServiceFiles implements ServiceDisk {
+  readonly serialize: ServiceDisk['serialize'] = serialize;
+  readonly deserialize: ServiceDisk['deserialize'] = deserialize;
+  readonly acceptsLoss: boolean;
   readonly #folder: string;
   readonly #snapshot: string;
 
-  constructor(directory: string, service: string) {
+  constructor(directory: string, service: string, acceptsLoss = false) {
+    this.acceptsLoss = acceptsLoss;
     this.#folder = resolve(directory, 'services', service);
     this.#snapshot = join(this.#folder, 'snapshot');
   }
@@ -126,8 +132,9 @@ export class ServiceFiles implements ServiceDisk {
 
 function* readSnapshot(path: string): Generator<SavedKeys> {
   const file = openSync(path, 'r');
+  const { size } = fstatSync(file);
   const read = (length: number) => {
-    if (length > blockBytesMax) throw damaged(path);
+    if (length > size) throw damaged(path);
     const bytes = Buffer.allocUnsafe(length);
     if (readSync(file, bytes, 0, length, null) !== length) throw damaged(path);
     return bytes;

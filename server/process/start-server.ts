@@ -31,7 +31,7 @@ import type { MetricsListener } from './metrics-listener.js';
 import { type DataOptions, type NodeStorage, openNodeStorage } from './node-storage.js';
 import { type Extensions, realEnvironment } from './real-environment.js';
 import { checkRingAge, knownCluster, withAddresses } from './saved-ring.js';
-import { savedServices } from './service-disk.js';
+import { ServiceFiles, savedServices } from './service-disk.js';
 import { clientsMaxDefault } from './service-limits.js';
 import { listen } from './sockets.js';
 
@@ -247,9 +247,12 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   };
 }
 
-async function extensionsOf({ vnode, services = [] }: ServerOptions): Promise<Extensions> {
+async function extensionsOf({ vnode, services = [], data }: ServerOptions): Promise<Extensions> {
   const vnodeCommands = vnode === undefined ? undefined : await vnodeCommandsOf(vnode);
-  return { vnodeCommands, services: await servicesOf(services) };
+  const { directory, acceptLoss } = data ?? {};
+  const serviceDisk =
+    directory === undefined ? undefined : (name: string) => new ServiceFiles(directory, name, acceptLoss);
+  return { vnodeCommands, services: await servicesOf(services), serviceDisk };
 }
 
 async function close(node: RkvNode | undefined, listeners: Listeners, storage: NodeStorage): Promise<void> {
@@ -379,15 +382,17 @@ function checkServices({ extensions, cluster, storage: { directory }, log }: Nod
       log({ level: 'warn', event: 'service-not-loaded', service, advice });
 }
 
-/** Throws a ServerError if a service cannot restore its vnodes. */
+/** Throws a ServerError if a service cannot start or restore its vnodes. */
 function restoredNode(options: NodeOptions, environment: Environment): RkvNode {
   try {
     return new RkvNode(options, environment);
   } catch (error) {
     if (!(error instanceof ServiceError)) throw error;
+    const advice =
+      error.what === 'init' ? '' : ', or give up the saved keys that it fails for with --accept-loss';
     throw definiteError(
       'bad-data',
-      `The saved keys cannot be restored, because ${error.message}. Fix the service and start again.`,
+      `The node cannot start, because ${error.message}. Fix the service${advice}.`,
       error,
     );
   }

@@ -13,10 +13,13 @@ const waitMsMax = 24 * 3600 * 1000;
 
 export class ServiceError extends Error {
   override readonly name = 'ServiceError';
+  /** The name of the function that failed. */
+  readonly what: string;
 
   constructor(service: string, what: string, key: string | undefined, cause: unknown) {
     const subject = key === undefined ? '' : ` for the key ${JSON.stringify(key.slice(0, 100))}`;
     super(`${what} of the service ${service} failed${subject}: ${reasonOf(cause).slice(0, 200)}`, { cause });
+    this.what = what;
   }
 }
 
@@ -37,8 +40,11 @@ export class HostedVnode {
   /** Undefined until `start` has returned. */
   state: unknown;
   readonly #service: Service;
+  readonly #surroundings: VnodeSurroundings;
 
-  constructor(service: Service, partition: number, { folder, ...surroundings }: VnodeSurroundings) {
+  constructor(service: Service, partition: number, given: VnodeSurroundings) {
+    const { folder, ...surroundings } = given;
+    this.#surroundings = given;
     this.#service = service;
     this.partition = partition;
     this.context = {
@@ -62,6 +68,13 @@ export class HostedVnode {
     this.state = this.attempt('init', undefined, () => this.#service.init?.(this.context));
   }
 
+  /** Returns this vnode with another state, for reading keys from that state. */
+  withState(state: unknown): HostedVnode {
+    const other = new HostedVnode(this.#service, this.partition, this.#surroundings);
+    other.state = state;
+    return other;
+  }
+
   stop(reason: 'shutdown' | 'handed-off'): void {
     this.attempt('stop', undefined, () => this.#service.stop?.(this.state, this.context, reason));
   }
@@ -77,7 +90,7 @@ export class HostedVnode {
     });
   }
 
-  encode(key: string): string | Buffer | undefined {
+  encode(key: string, bytesMax: number = encodedBytesMax): string | Buffer | undefined {
     return this.attempt('encode', key, () => {
       const data: unknown = this.#service.handoff?.encode(this.state, key, this.context);
       if (data === undefined) return undefined;
@@ -85,10 +98,8 @@ export class HostedVnode {
         throw new Error(
           `it must return a string, bytes or undefined, got ${data === null ? null : typeof data}`,
         );
-      if (data.length * 3 > encodedBytesMax && Buffer.byteLength(data) > encodedBytesMax)
-        throw new Error(
-          `the result has ${Buffer.byteLength(data)} bytes, but the limit is ${encodedBytesMax}`,
-        );
+      if (data.length * 3 > bytesMax && Buffer.byteLength(data) > bytesMax)
+        throw new Error(`the result has ${Buffer.byteLength(data)} bytes, but the limit is ${bytesMax}`);
       // Bytes are copied, because they may be the state's own.
       return typeof data === 'string' ? data : Buffer.from(data);
     });

@@ -114,8 +114,11 @@ export class KeyReceiver implements TransferReceiver {
   store(place: TransferPlace, bytes: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean {
     const key = bytes.toString('utf8', keyStart, keyEnd);
     const kind = record.version[record.versionOffset];
-    const value = record.value.subarray(record.valueStart, record.valueEnd);
-    const data = kind === recordKind.bytes ? value : value.toString();
+    const { value, valueStart, valueEnd } = record;
+    const data =
+      kind === recordKind.bytes
+        ? value.subarray(valueStart, valueEnd)
+        : value.toString('utf8', valueStart, valueEnd);
     const incoming = this.#incoming.get(place)!;
     this.whyNotStored = otherRing.why;
     try {

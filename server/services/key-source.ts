@@ -20,15 +20,17 @@ export const recordKind = {
 } as const;
 
 /** These limits bound how long the service's functions run without a break, on both nodes. */
-const chunkKeysMax = 256;
-const chunksInFlightMax = 4;
-const skippedKeysMax = 4096;
+const chunkKeysMax = 200;
+const chunksInFlightMax = 2;
+const chunkMs = 2;
 /** At most this many keys have been sent and not acknowledged. */
 export const keysInFlightMax = chunkKeysMax * chunksInFlightMax;
 
 interface KeySourceOptions {
   readonly vnodes: readonly PlacedVnode[];
   readonly isWanted: (key: string) => boolean;
+  readonly nowMs: () => number;
+  readonly onFailure: (error: ServiceError) => void;
   /** Called with the listed keys that the receiver has merged. */
   readonly onArrived?: (keys: readonly string[]) => void;
 }
@@ -95,7 +97,9 @@ export class KeySource implements FollowingSource {
       const sent = this.isScanned ? this.#fillChanged(chunk) : this.#fillListed(chunk);
       if (chunk.count > 0) this.#inFlight.push(sent);
     } catch (error) {
-      throw error instanceof ServiceError ? new SourceError(error.message) : error;
+      if (!(error instanceof ServiceError)) throw error;
+      this.#options.onFailure(error);
+      throw new SourceError(error.message);
     }
   }
 
@@ -108,15 +112,17 @@ export class KeySource implements FollowingSource {
 
   #fillListed(chunk: ChunkBuilder): SentChunk {
     const keys: string[] = [];
-    for (let skipped = 0; !this.isScanned && keys.length < chunkKeysMax && skipped < skippedKeysMax; ) {
+    const { nowMs } = this.#options;
+    const untilMs = nowMs() + chunkMs;
+    for (let visited = 1; !this.isScanned && keys.length < chunkKeysMax; visited++) {
+      if (visited % 16 === 0 && nowMs() > untilMs) break;
       if (this.#at === this.#keys.length) this.#listNext();
       const key = this.#keys[this.#at];
       if (key === undefined) continue;
       const isWanted = this.#vnode!.role !== 'spent' && this.#options.isWanted(key);
       const data = isWanted ? this.#vnode!.hosted.encode(key) : undefined;
-      if (data === undefined) skipped++;
-      else if (add(chunk, key, data)) keys.push(key);
-      else break;
+      if (data !== undefined && !add(chunk, key, data)) break;
+      if (data !== undefined) keys.push(key);
       this.#at++;
     }
     if (this.isScanned) [this.#keys, this.#at] = [[], 0];
@@ -145,7 +151,8 @@ export class KeySource implements FollowingSource {
   }
 }
 
-// One shared record is safe, because a chunk copies it.
+// One shared record and buffer are safe, because a chunk copies them.
+const shortText = Buffer.alloc(4096);
 const record = emptyRecordView();
 record.version = Buffer.alloc(versionBytes);
 
@@ -156,8 +163,12 @@ function add(
   kind: number = kindOf(data),
 ): boolean {
   record.version[0] = kind;
-  record.value = typeof data === 'object' ? data : Buffer.from(data ?? '');
-  record.valueEnd = record.value.length;
+  if (typeof data === 'object') [record.value, record.valueEnd] = [data, data.length];
+  else {
+    record.value =
+      (data ?? '').length * 3 <= shortText.length ? shortText : Buffer.allocUnsafe(Buffer.byteLength(data!));
+    record.valueEnd = record.value.write(data ?? '');
+  }
   const { bytes, start, end } = bytesOf(key);
   return chunk.add(bytes, start, end, record);
 }

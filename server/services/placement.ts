@@ -6,6 +6,9 @@ import { ResizeMapping } from '../vnode/index.js';
 const placements = new Map<number, KeyPlacement>();
 const short = rangeOf(Buffer.alloc(64));
 
+/** A call needs its key's position several times, and hashing is its largest cost. */
+const last = { key: '', placement: undefined as KeyPlacement | undefined, home: 0 };
+
 function placementOf(ringSize: number): KeyPlacement {
   if (!placements.has(ringSize)) placements.set(ringSize, new KeyPlacement(ringSize));
   return placements.get(ringSize)!;
@@ -27,8 +30,13 @@ export function bytesOf(key: string): ByteRange {
 
 /** Returns the position of a key's first replica. */
 export function homeOf(key: string, placement: KeyPlacement): number {
-  const { bytes, start, end } = bytesOf(key);
-  return placement.position(bytes, start, end);
+  if (key !== last.key || placement !== last.placement) {
+    const { bytes, start, end } = bytesOf(key);
+    last.home = placement.position(bytes, start, end);
+    last.key = key;
+    last.placement = placement;
+  }
+  return last.home;
 }
 
 /** Returns the positions of a key's replicas, given the first. */

@@ -2,7 +2,8 @@
 import { reasonOf } from '../../platform/rkv-error.js';
 import { thrownAt } from '../../platform/thrown-at.js';
 import type { RequestRing } from '../coordinator/index.js';
-import { positionOf } from '../ring/index.js';
+import { selfNumber } from '../peers/member-registry.js';
+import { partitionId, positionOf } from '../ring/index.js';
 import { CallServer } from './call-server.js';
 import { KeyReceiver } from './key-receiver.js';
 import { PartitionStatus } from './partition-status.js';
@@ -36,7 +37,7 @@ export class RunningService implements ServiceListener {
   #isStopping = false;
   #warnedMs = Number.NEGATIVE_INFINITY;
 
-  /** Throws if the vnodes cannot be restored from the data directory. */
+  /** Throws if `init` fails, or if the vnodes cannot be restored from the data directory. */
   constructor(given: Omit<ServiceContext, 'warn' | 'wake'>, call: ServiceVnode['call']) {
     const context = { warn: (error: unknown) => this.#warn(error), wake: () => this.#wake(), ...given };
     const isCopying = (partition: number) => this.#receiver.isCopying(partition);
@@ -64,6 +65,9 @@ export class RunningService implements ServiceListener {
     this.#server = new CallServer({ replication: this.#replication, isCopying, ...parts });
     this.handoff = new ServiceHandoff({ moves: this.#moves, receiver: this.#receiver, ...parts });
     vnodes.load();
+    // An `init` that always throws should stop the node from starting, instead of failing every call.
+    const { owners, ringSize } = context.served.current;
+    if (owners.includes(selfNumber)) vnodes.at(partitionId(owners.indexOf(selfNumber), ringSize));
   }
 
   get waiting(): number {

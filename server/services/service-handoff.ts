@@ -266,6 +266,8 @@ export class ServiceHandoff {
     const source = new KeySource({
       vnodes: vnode === undefined ? this.#vnodesNear(move.destinations) : [vnode],
       isWanted,
+      nowMs: () => context.environment.nowMs(),
+      onFailure: context.warn,
       onArrived: (keys) => {
         if (kind === 'hinted') for (const key of keys) vnode!.drop(key);
       },

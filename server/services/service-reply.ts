@@ -45,7 +45,7 @@ export function outcomeOf(result: unknown): CallOutcome {
   try {
     return { kind: 'reply', reply: copyOf(result, 0, { leftBytes: callBytesMax }) };
   } catch (error) {
-    return thrownOutcome(error);
+    return thrownOutcome(`the call has run, but ${reasonOf(error)}`);
   }
 }
 

@@ -7,12 +7,12 @@
 import { selfNumber } from '../peers/member-registry.js';
 import { positionOf, ringSizeOf } from '../ring/index.js';
 import { PlacedVnode, type VnodeHost } from './placed-vnode.js';
-import type { Encoded, SavedKeys } from './service.js';
+import type { SavedKeys } from './service.js';
+import { batchesOf, restoreBatch } from './vnode-snapshot.js';
 
-/** Keys that are examined per tick in order to drop them. */
-const purgeKeysMax = 5000;
-/** The approximate size of one batch in a snapshot. */
-const batchBytes = 1024 * 1024;
+/** How long each tick may spend on dropping keys, and after how many keys it looks at the clock. */
+const purgeMs = 5;
+const purgeStepKeys = 64;
 
 /** Drops the keys of a vnode that match, a few at a time. */
 interface Purge {
@@ -110,17 +110,18 @@ export class ServiceVnodes {
     return this.#purges.some(({ vnode }) => vnode === current);
   }
 
-  /** Continues the purges, and stops the vnodes that are done. */
-  tick(keysMax: number = purgeKeysMax): void {
-    let left = keysMax;
+  /** Continues the purges, and stops the vnodes that are done. At a shutdown, it finishes them all. */
+  tick(isClosing = false): void {
+    if (this.#purges.length === 0) return;
+    const { environment } = this.#host.context;
+    const untilMs = environment.nowMs() + purgeMs;
+    const hasTime = () => isClosing || environment.nowMs() < untilMs;
     this.#purges = this.#purges.filter((purge) => {
       // A reply that is still being prepared may need the key or its files.
-      if (left <= 0 || (purge.vnode.pendingReplies > 0 && Number.isFinite(keysMax))) return true;
+      if (!hasTime() || (purge.vnode.pendingReplies > 0 && !isClosing)) return true;
       purge.keys ??= this.#attempt(() => purge.vnode.hosted.keys()) ?? [];
-      for (; left > 0 && purge.keys.length > 0; left--) {
-        const key = purge.keys.pop()!;
-        if (purge.matches(key)) purge.vnode.drop(key);
-      }
+      while (purge.keys.length > 0 && hasTime())
+        for (const key of purge.keys.splice(-purgeStepKeys)) if (purge.matches(key)) purge.vnode.drop(key);
       return purge.keys.length > 0;
     });
     for (const vnode of this.#spent) {
@@ -135,13 +136,15 @@ export class ServiceVnodes {
   load(): void {
     const { disk, context } = this.#host;
     const loaded = new Map<string, PlacedVnode>();
-    for (const { vnode: saved, keys } of disk?.load() ?? []) {
+    if (disk === undefined) return;
+    for (const batch of disk.load()) {
+      const saved = batch.vnode;
       const vnode = loaded.get(saved.name) ?? new PlacedVnode(this.#host, saved);
       loaded.set(saved.name, vnode);
       // If the node has run without the service since, the vnode has missed writes.
       if (saved.completeIn > 0 && saved.completeIn === context.incarnation - 1)
         this.restored.add(saved.partition);
-      for (const [key, data] of keys) vnode.hosted.merge(key, data);
+      restoreBatch(vnode, batch, { context, disk });
     }
     for (const vnode of loaded.values()) {
       const { role, partition } = vnode;
@@ -152,17 +155,23 @@ export class ServiceVnodes {
       } else if (role === 'held' || role === 'stray' || this.current.has(partition)) this.frozen.add(vnode);
       else this.current.set(partition, vnode);
     }
-    this.#hasSnapshot = disk !== undefined;
+    this.#hasSnapshot = true;
   }
 
   /** Saves the keys and stops all vnodes. Throws if some keys could not be saved. */
   close(isComplete: (vnode: PlacedVnode) => boolean): void {
     for (const vnode of [...this.current.values()]) if (vnode.role === 'copy') this.dispose(vnode);
-    this.tick(Number.POSITIVE_INFINITY);
+    this.tick(true);
     const vnodes = [...this.current.values(), ...this.frozen];
     const failures: unknown[] = [];
+    const { context, disk } = this.#host;
+    const onLost = (error: unknown) => failures.push(error);
+    function* batches(): Generator<SavedKeys> {
+      for (const vnode of vnodes)
+        yield* batchesOf(vnode, { context, disk: disk!, isComplete: isComplete(vnode), onLost });
+    }
     try {
-      this.#host.disk?.saveSnapshot(this.#batches(vnodes, isComplete, failures));
+      disk?.saveSnapshot(batches());
     } catch (error) {
       failures.push(error);
     }
@@ -175,33 +184,6 @@ export class ServiceVnodes {
       }
     }
     if (failures.length > 0) throw failures[0];
-  }
-
-  /** A key that cannot be encoded is added to `failures`, so that it does not cost the other keys. */
-  *#batches(
-    vnodes: PlacedVnode[],
-    isComplete: (vnode: PlacedVnode) => boolean,
-    failures: unknown[],
-  ): Generator<SavedKeys> {
-    const attempt = <Result>(run: () => Result) => this.#attempt(run, (error) => failures.push(error));
-    for (const vnode of vnodes) {
-      const failuresBefore = failures.length;
-      let keys: [string, Encoded][] = [];
-      let sizeBytes = 0;
-      for (const key of this.#host.context.service.isDurable
-        ? []
-        : (attempt(() => vnode.hosted.keys()) ?? [])) {
-        const data = attempt(() => vnode.hosted.encode(key));
-        if (data === undefined) continue;
-        keys.push([key, data]);
-        sizeBytes += key.length + data.length;
-        if (sizeBytes < batchBytes) continue;
-        yield { vnode: vnode.saved, keys };
-        [keys, sizeBytes] = [[], 0];
-      }
-      const hasAll = failures.length === failuresBefore && isComplete(vnode);
-      yield { vnode: { ...vnode.saved, completeIn: hasAll ? this.#host.context.incarnation : 0 }, keys };
-    }
   }
 
   /** After a crash, an outdated snapshot would bring back old state, and would pass for complete. */
@@ -218,14 +200,11 @@ export class ServiceVnodes {
     vnode.cancelTimers();
   }
 
-  #attempt<Result>(
-    run: () => Result,
-    onError: (error: unknown) => void = this.#host.context.warn,
-  ): Result | undefined {
+  #attempt<Result>(run: () => Result): Result | undefined {
     try {
       return run();
     } catch (error) {
-      onError(error);
+      this.#host.context.warn(error);
       return undefined;
     }
   }

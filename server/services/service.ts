@@ -116,7 +116,7 @@ export interface ServiceDefinition<
   init?(vnode: ServiceVnode): State;
   readonly commands: Commands & ServiceCommands<State>;
   readonly queries?: Queries & ServiceQueries<State>;
-  /** Required with `init`. With `false`, a vnode's state is discarded when its partition moves. */
+  /** Required with `init`. With `false`, a vnode's state is discarded when its partition moves or its node stops. */
   readonly handoff?: ServiceHandoff<State, Data> | false;
   /** Declares that `init` restores the state from the vnode's folder, so rkv does not save the keys at shutdown. */
   readonly isDurable?: boolean;
@@ -181,6 +181,11 @@ export interface SavedVnode {
 export interface SavedKeys {
   readonly vnode: SavedVnode;
   readonly keys: readonly (readonly [key: string, data: Encoded])[];
+  /**
+   * Set if `encode` failed for these keys, or `keys` itself (null). Fixing those functions takes a restart, so
+   * the next start tries them on a copy of the whole state.
+   */
+  readonly unencoded?: { readonly keys: readonly string[] | null; readonly state: Uint8Array } | undefined;
 }
 
 /** One service's part of the data directory. */
@@ -190,6 +195,11 @@ export interface ServiceDisk {
   /** Durably replaces the snapshot. */
   saveSnapshot(batches: Iterable<SavedKeys>): void;
   removeSnapshot(): void;
+  /** Converts a state to bytes and back. Only plain data survives that, and functions make `serialize` throw. */
+  serialize(state: unknown): Uint8Array;
+  deserialize(bytes: Uint8Array): unknown;
+  /** Whether the operator would rather lose keys that cannot be restored than not start. */
+  readonly acceptsLoss: boolean;
   /** Creates a vnode's folder if necessary, durably records the vnode's role, and returns the folder's path. */
   keepFolder(vnode: SavedVnode): string;
   removeFolder(name: string): void;

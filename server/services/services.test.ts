@@ -8,11 +8,10 @@ import {
   SimulatedCluster,
   type SimulatedClusterOptions,
 } from '../testing/simulation/cluster/simulated-cluster.js';
-import type { ServiceVnode } from './service.js';
 
 interface Notes {
   readonly notes: Map<string, string>;
-  readonly vnode: ServiceVnode;
+  readonly node: string;
 }
 
 /** A map of sets of letters. `broken` lists the functions that throw for the key `bad`. */
@@ -26,7 +25,7 @@ function notes(replicas: number, broken = new Set<string>()) {
   const definition = defineService({
     name: 'n',
     replicas,
-    init: (vnode) => states[states.push({ notes: new Map<string, string>(), vnode }) - 1]!,
+    init: ({ node }) => states[states.push({ notes: new Map<string, string>(), node }) - 1]!,
     commands: {
       add: { arguments: 1, run: (state, key, [text]) => add(state, key, String(text)) },
       get: { isReadOnly: true, run: ({ notes }, key) => notes.get(key) },
@@ -104,10 +103,10 @@ describe('a call', () => {
     ['mixed', '1.5 1 4611686018427388000 nil length 1 constructor A'],
     [
       'map',
-      'ERR a reply must be null, a boolean, a number, a string, bytes, an array or a plain object, got Map',
+      'ERR the call has run, but a reply must be null, a boolean, a number, a string, bytes, an array or a plain object, got Map',
     ],
-    ['circular', 'ERR the reply is circular, or is nested more than 64 deep'],
-    ['huge', 'ERR the reply exceeds 16777216 bytes'],
+    ['circular', 'ERR the call has run, but the reply is circular, or is nested more than 64 deep'],
+    ['huge', 'ERR the call has run, but the reply exceeds 16777216 bytes'],
     ['thrown', 'ERR no such  note'],
     ['rejected', 'ERR too late'],
   ])('with the result "%s" gets its reply or error, and affects no other call', async (code, expected) => {
@@ -153,6 +152,12 @@ describe('a call', () => {
     const client = cluster.client(0);
     client.sendBytes('*2\r\n$5\r\nn.get\r\n$1\r\n\xff\r\n*2\r\n$5\r\nn.get\r\n$3\r\n\xef\xbf\xbd\r\n');
     expect(client.replies).toEqual([expect.stringContaining('must be valid UTF-8'), 'nil']);
+  });
+
+  it('is described to clients such as redis-cli', () => {
+    const { call } = start(1, { nodes: 1 });
+    expect(call('COMMAND', 'DOCS')).toMatch(/n\.add summary Changes a key.*n\.count summary Reads all keys/);
+    expect(call('COMMAND', 'INFO', 'n.add')).toMatch(/^n\.add 3 write/);
   });
 
   it('needs the same rights as a custom command', () => {
@@ -252,6 +257,18 @@ describe('a function that throws', () => {
       'xy',
       '51',
     ]);
+  });
+
+  it('loses no key in the restart that fixes it', () => {
+    const broken = new Set(['encode']);
+    const { cluster, call } = start(1, { nodes: 1, syncMs: () => 1 }, broken);
+    for (const key of ['bad', 'good']) call('n.add', key, 'x');
+    cluster.stop(0, () => {});
+    cluster.runUntil('the exit', () => cluster.machines[0]!.node === undefined);
+    expect(() => cluster.restart(0)).toThrow('encode of the service n failed for the key "bad"');
+    broken.clear();
+    cluster.restart(0);
+    expect([call('n.get', 'bad'), call('n.get', 'good')]).toEqual(['x', 'x']);
   });
 
   it('makes a replicated write uncertain', () => {
@@ -362,7 +379,7 @@ describe('a change of the ring', () => {
       const node = seed % 2 === 0 ? 3 : 1;
       cluster.stop(node, () => {});
       cluster.runUntil('the exit', () => cluster.machines[node]!.node === undefined);
-      for (const state of states) if (state.vnode.node === cluster.nameOf(node)) state.notes.clear();
+      for (const state of states) if (state.node === cluster.nameOf(node)) state.notes.clear();
       cluster.run(1500);
       cluster.restart(node);
       settle();

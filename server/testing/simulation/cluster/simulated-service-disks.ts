@@ -1,5 +1,6 @@
 /** The snapshots of each node's services. The simulation has no vnode folders. */
 import assert from 'node:assert/strict';
+import { deserialize, serialize } from 'node:v8';
 import type { SavedKeys, ServiceDisk } from '../../../services/service.js';
 
 export class SimulatedServiceDisks {
@@ -12,6 +13,9 @@ export class SimulatedServiceDisks {
       load: () => snapshots.get(service) ?? [],
       saveSnapshot: (batches) => snapshots.set(service, [...batches]),
       removeSnapshot: () => snapshots.delete(service),
+      serialize,
+      deserialize,
+      acceptsLoss: false,
       keepFolder: () => assert.fail('simulated vnodes have no folders'),
       removeFolder: () => assert.fail('simulated vnodes have no folders'),
     };
