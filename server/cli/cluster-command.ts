@@ -62,7 +62,8 @@ async function runCluster(args: ClusterArguments): Promise<void> {
     services: args.service,
     nonAtomicMulti: args.nonAtomicMulti,
     onLog: (_, line) => {
-      if (args.log) process.stderr.write(`${line}\n`);
+      // A server that could not save its data must not look like a clean stop.
+      if (args.log || line.includes('"event":"stop-failed"')) process.stderr.write(`${line}\n`);
     },
     onExit: (index, exit) => {
       process.stderr.write(`node${index + 1}@127.0.0.1 ${exitText(exit)}\n`);

@@ -74,11 +74,14 @@ const errorLinesMax = 20;
 const drainedTimeoutMs = 10_000;
 /** The time between SIGTERM and SIGKILL. */
 const stopTimeoutMs = 3000;
+/** The same for a server that saves the keys of its services, which a SIGKILL would lose. */
+const savingTimeoutMs = 300_000;
 
 export class ChildServer {
   readonly name: string;
   readonly host: string;
   readonly #process: ChildProcess;
+  readonly #stopTimeoutMs: number;
   readonly #onLog: (line: string) => void;
   readonly #errorLines: string[] = [];
   readonly #exit: Promise<ChildExit>;
@@ -96,6 +99,8 @@ export class ChildServer {
   ) {
     this.name = options.name;
     this.host = options.host;
+    const savesKeys = options.data?.directory !== undefined && (options.services ?? []).length > 0;
+    this.#stopTimeoutMs = savesKeys ? savingTimeoutMs : stopTimeoutMs;
     this.#onLog = onLog;
     const entry = fileURLToPath(new URL('./server-process.js', import.meta.url));
     this.#process = fork(entry, [JSON.stringify(options)], {
@@ -181,7 +186,7 @@ export class ChildServer {
   async stop(): Promise<void> {
     if (this.#hasExited) return;
     this.#process.kill('SIGTERM');
-    const timer = setTimeout(() => this.#process.kill('SIGKILL'), stopTimeoutMs);
+    const timer = setTimeout(() => this.#process.kill('SIGKILL'), this.#stopTimeoutMs);
     // A process paused by SIGSTOP only handles SIGTERM once it resumes.
     this.#resume();
     await this.#exit;

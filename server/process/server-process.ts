@@ -32,7 +32,13 @@ async function main(options: ProcessOptions): Promise<void> {
   });
   delete process.env.RKV_CLUSTER_SECRET;
   const stop = () => {
-    server.stop().then(() => process.exit(ExitCode.success), fail);
+    server.stop().then(
+      () => process.exit(ExitCode.success),
+      (error) => {
+        log({ level: 'warn', event: 'stop-failed', reason: reasonOf(error) });
+        fail(error);
+      },
+    );
   };
   server.failed.then(fail);
   process.on('disconnect', stop);

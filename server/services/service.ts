@@ -58,7 +58,7 @@ export type ServiceArgument = string | number | bigint | Uint8Array;
  * before it returns. The result, or what a returned promise resolves to, is the reply: null, a boolean, number,
  * bigint, string or bytes, or an array or plain object of these.
  */
-export type RunCommand<State> = (state: State, key: string, args: Buffer[], vnode: ServiceVnode) => unknown;
+type RunCommand<State> = (state: State, key: string, args: Buffer[], vnode: ServiceVnode) => unknown;
 
 interface CallLimits {
   /** How many arguments it takes besides a key, as a number or `[min, max]`. Defaults to any number. */
@@ -96,11 +96,11 @@ export interface ServiceHandoff<State, Data extends Encoded = Encoded> {
   drop(state: State, key: string, vnode: ServiceVnode): void;
 }
 
-export type ServiceCommands<State> = Readonly<Record<string, RunCommand<State> | ServiceCommand<State>>>;
-export type ServiceQueries<State> = Readonly<Record<string, ServiceQuery<State>>>;
+type ServiceCommands<State> = Readonly<Record<string, RunCommand<State> | ServiceCommand<State>>>;
+type ServiceQueries<State> = Readonly<Record<string, ServiceQuery<State>>>;
 
 // biome-ignore lint/suspicious/noExplicitAny: A state is both an argument and a result, so `unknown` would not fit.
-export type AnyState = any;
+type AnyState = any;
 
 export interface ServiceDefinition<
   State = AnyState,
