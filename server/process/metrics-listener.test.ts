@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { afterEach, describe, expect, test } from 'vitest';
+import { checkedService } from '../extensions/service-definition.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 import { MetricsListener, metricMeanings, type ObservedNode } from './metrics-listener.js';
 import { listen } from './sockets.js';
@@ -74,7 +75,8 @@ describe('the operations port', () => {
 });
 
 test('has a type and a description for exactly the counters of a node', () => {
-  const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
+  const services = [checkedService({ name: 'kv', commands: { ping: () => 'pong' } }, 'test')];
+  const cluster = new SimulatedCluster({ nodes: 1, seed: 1, services });
   const counters = cluster.node(0).counters();
   const told = ['connected_clients', ...counters.map(([name]) => name)];
   expect(told.filter((name) => metricMeanings[name] === undefined)).toEqual([]);
