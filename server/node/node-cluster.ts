@@ -55,12 +55,16 @@ interface NodeClusterOptions {
   onDown(member: number): void;
   /** Called when the served ring or any other part of the cluster state has changed. */
   onChange(): void;
-  /** Whether no request is pending. This and the next three are only called once the node is constructed. */
+  /** Whether no request is pending. This and the remaining functions are only called once the node is constructed. */
   isIdle(): boolean;
+  hasPausedClients(): boolean;
   handoff(): Handoff;
   handover(): Handover;
   services(): NodeServices;
 }
+
+/** How long a leaving node keeps serving for the sake of clients whose commands are waiting. */
+const pausedClientsMs = 1000;
 
 export class NodeCluster {
   readonly name: NodeName;
@@ -77,6 +81,7 @@ export class NodeCluster {
   readonly #arrived = new Map<number, number | undefined>();
   /** When this node last served clients before it began to exit. */
   #servedMs = 0;
+  #exitDueMs = 0;
   #isRejoining = false;
   #hasWarnedOfOldData = false;
 
@@ -419,14 +424,27 @@ export class NodeCluster {
 
   tick(nowMs: number): void {
     if (this.served.isReturning && this.#isRefilled) this.served.returned();
-    this.served.isExiting = mayExit(this.state, this.name) && this.#hasHandedAllOver;
-    if (!this.served.isExiting) this.#servedMs = nowMs;
+    this.#checkExit(nowMs);
     this.#reportArrived();
     this.#membership.tick(nowMs);
     this.admin.tick();
     this.#peerRequests.tick(nowMs);
     this.#catchUp.tick(nowMs);
     this.links.tick(nowMs);
+  }
+
+  /** A paused client's commands arrived while this node was serving, so they get a moment to run. */
+  #checkExit(nowMs: number): void {
+    const { served } = this;
+    const isDue = mayExit(this.state, this.name) && this.#hasHandedAllOver;
+    if (!isDue) this.#exitDueMs = nowMs;
+    const waits =
+      isDue &&
+      !served.isExiting &&
+      nowMs - this.#exitDueMs < pausedClientsMs &&
+      this.#options.hasPausedClients();
+    served.isExiting = isDue && !waits;
+    if (!served.isExiting) this.#servedMs = nowMs;
   }
 
   joinOfferText(): string {

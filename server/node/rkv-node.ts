@@ -159,6 +159,7 @@ export class RkvNode implements NodeView {
       },
       onChange: () => this.#clusterChanged(),
       isIdle: () => this.#requests.isIdle && this.#coverage.reads.count === 0 && this.#services.isIdle,
+      hasPausedClients: () => [...this.#clients.clients()].some(({ isPaused }) => isPaused),
       handoff: () => this.#records.handoff,
       handover: () => this.#roles.handover,
       services: () => this.#services,

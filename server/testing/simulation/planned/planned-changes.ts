@@ -5,8 +5,6 @@ import type { RandomStream } from '../cluster/random-stream.js';
 import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
 import type { ChangeKind, PlannedSettings } from './planned-settings.js';
 
-/** How long after a node stops being ready a load balancer may still have requests on their way to it. */
-const shutdownDelayMs = 100;
 const changeMsMax = 60_000;
 
 export class PlannedChanges {
@@ -105,7 +103,7 @@ export class PlannedChanges {
     if (!numbers.every((number) => this.#canDoWithout(number, losesDisk))) return false;
     for (const number of numbers) {
       this.#stopping = number;
-      cluster.run(shutdownDelayMs);
+      cluster.run(this.#settings.shutdownDelayMs);
       cluster.stop(number, () => {});
       cluster.runUntil('the exit', () => cluster.machines[number]!.node === undefined);
       cluster.run(this.#random.pick([5, 200, 1500]));

@@ -32,6 +32,8 @@ export interface PlannedSettings {
   /** The fraction of links that are slow in one direction, so that news of a change arrives unevenly. */
   readonly slowLinkShare: number;
   readonly handoff: Partial<HandoffLimits>;
+  /** How long after a node stops being ready a load balancer may still have requests on their way to it. */
+  readonly shutdownDelayMs: number;
   /** A change is left out if the cluster cannot serve without a member at that point. */
   readonly changes: readonly ChangeKind[];
 }
@@ -65,6 +67,7 @@ export function drawPlannedSettings(seed: number): PlannedSettings {
     },
     slowLinkShare,
     handoff: random.pick([{}, { chunkBytes: 500, windowBytes: 1000 }]),
+    shutdownDelayMs: 100,
     changes: Array.from({ length: 3 }, () => random.pick(changeKinds)),
   };
 }

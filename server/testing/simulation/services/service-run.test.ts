@@ -27,7 +27,7 @@ describe('a service loses and repeats no call', () => {
     expect({ violations, changes }).toEqual({ violations: [], changes: [`+${kind}`, 'join'] });
   });
 
-  it.each([32, 39, 42])('with the settings of seed %i', (seed) => {
+  it.each([32, 39, 42, 18926710754016])('with the settings of seed %i', (seed) => {
     expect(runServices(drawServiceSettings(seed)).violations).toEqual([]);
   });
 });

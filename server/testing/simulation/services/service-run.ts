@@ -25,7 +25,8 @@ const calmMs = 200;
 
 export function drawServiceSettings(seed: number): ServiceSettings {
   const random = new RandomStream(seed, 'services');
-  const drawn = drawPlannedSettings(seed);
+  // A pipeline's calls on one key run one after another, which takes several round trips.
+  const drawn = { ...drawPlannedSettings(seed), shutdownDelayMs: 500 };
   if (random.chance(0.5)) return { ...drawn, faults: [] };
   const quorum = random.pick([
     { n: 3, r: 2, w: 2 },
