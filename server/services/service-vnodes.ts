@@ -127,6 +127,7 @@ export class ServiceVnodes {
     for (const vnode of this.#spent) {
       if (this.#purges.some((purge) => purge.vnode === vnode)) continue;
       this.#spent.delete(vnode);
+      vnode.cancelTimers();
       this.#attempt(() => vnode.hosted.stop('handed-off'));
       this.#attempt(() => vnode.removeFolder());
     }

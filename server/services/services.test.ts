@@ -100,7 +100,7 @@ function start(replicas: number, options: Partial<SimulatedClusterOptions> = {},
 
 describe('a call', () => {
   it.each([
-    ['mixed', '1.5 1 4611686018427388000 nil length 1 constructor A'],
+    ['mixed', '1.5 1 4611686018427387904 nil length 1 constructor A'],
     [
       'map',
       'ERR the call has run, but a reply must be null, a boolean, a number, a string, bytes, an array or a plain object, got Map',
