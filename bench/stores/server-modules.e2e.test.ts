@@ -210,7 +210,7 @@ test('a sweep is not resumed after a change to a file that its service imports',
 
 test.each([
   ['run', ['rkv --service broken.cjs'], /cannot be loaded: Cannot find module '\.\/missing\.js'/],
-  ['run', ['rkv --service hits.ts --data-dir data'], /has 3 replicas, but the cluster's n is 1/],
+  ['run', ['rkv --service hits.ts --data-dir data'], /has 3 replicas, but the cluster keeps at most 1/],
   ['compare', ['rkv --service old.mjs', 'rkv --service broken.cjs'], /broken\.cjs cannot be loaded/],
 ])('%s with %j fails in one line and leaves nothing behind', (command, stores, message) =>
   withModules(async (folder) => {

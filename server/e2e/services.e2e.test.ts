@@ -18,7 +18,7 @@ import { until } from '../testing/test-server.js';
 afterEach(cleanUp);
 
 const source = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
-const pause = () => new Promise((done) => setTimeout(done, 20));
+const pause = () => new Promise((done) => setTimeout(done, 40));
 
 function serviceFlags(text: string): string[] {
   const file = join(temporaryFolder(), 'service.ts');
@@ -39,8 +39,9 @@ function work(
   let isOver = false;
   const watch = async () => {
     for (; !isOver; await pause()) {
-      const states = await Promise.all(members.map((member) => member.isReady()));
-      ready = members.filter((_, at) => states[at]);
+      const asked = [...members];
+      const states = await Promise.all(asked.map((member) => member.isReady()));
+      ready = asked.filter((_, at) => states[at]);
     }
   };
   const run = async (_: unknown, worker: number) => {
@@ -49,7 +50,12 @@ function work(
       const client =
         member && (await RkvClient.connect({ host: '127.0.0.1', port: member.port }).catch(() => undefined));
       try {
-        while (client !== undefined && !isOver && ready[worker % ready.length] === member)
+        while (
+          client !== undefined &&
+          !isOver &&
+          members.includes(member!) &&
+          ready[worker % ready.length] === member
+        )
           await step(client, worker);
       } catch (error) {
         errors.push((error as Error).message);
@@ -68,11 +74,19 @@ function work(
 
 async function untilSettled(member: Member): Promise<void> {
   const client = await member.client();
+  const status = async () => (await client.administer('member-status')).text;
+  await until('nobody is leaving', async () => (await status()).includes('Leaving:0 / Exiting:0'), 120_000);
   await until('the cluster has settled', async () => (await client.administer('may-restart')).isOk, 120_000);
 }
 
-async function join4(members: Member[], flags: readonly string[]): Promise<Member> {
-  const added = await newMember(members.length + 1, flags);
+/** A small member leaves faster than a busy client notices, so the clients move away first. Returns its name. */
+function withoutClients(members: Member[], member: Member): string {
+  members.splice(members.indexOf(member), 1);
+  return member.name;
+}
+
+async function stageJoin(members: Member[], number: number, flags: readonly string[]): Promise<Member> {
+  const added = await newMember(number, flags);
   await added.start();
   await stage(added, 'join', `127.0.0.1:${members[0]!.port}`);
   members.push(added);
@@ -127,11 +141,11 @@ it('the counter is exact through a join, a leave, a replacement, a resize and a 
   const [first, second, third] = members as [Member, Member, Member];
   const { acknowledged, stop, untilMore } = addHits(members);
   await untilMore();
-  const fourth = await join4(members, flags);
+  const fourth = await stageJoin(members, 4, flags);
   await change(first);
-  await change(first, 'leave', second.name);
-  const fifth = await join4(members, flags);
-  await change(first, 'replace', third.name, fifth.name);
+  await change(first, 'leave', withoutClients(members, second));
+  const fifth = await stageJoin(members, 5, flags);
+  await change(first, 'replace', withoutClients(members, third), fifth.name);
   await change(first, 'resize', '32');
   for (const member of [first, fourth, fifth]) {
     await member.stop('SIGTERM');
@@ -176,9 +190,9 @@ it('the queue with one replica loses no job and leases none twice, through a joi
     done.push(await client.send('QUEUE.DONE', `q${worker % 8}`, job[1]!));
   });
   await until('the first jobs', () => taken.length > 20);
-  await join4(members, flags);
+  await stageJoin(members, 4, flags);
   await change(members[0]!);
-  await change(members[0]!, 'leave', members[1]!.name);
+  await change(members[0]!, 'leave', withoutClients(members, members[1]!));
   expect(await producers()).toEqual([]);
   await until('the last jobs', () => done.length >= pushed.length);
   expect(await consumers()).toEqual([]);

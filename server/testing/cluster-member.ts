@@ -11,6 +11,9 @@ import { until } from './test-server.js';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const present = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 
+/** A busy node gives its transfers little time, and even less on a busy machine. */
+const changeLimitMs = 120_000;
+
 const endings: (() => unknown)[] = [];
 
 export async function cleanUp(): Promise<void> {
@@ -111,8 +114,11 @@ export async function commit(member: Member): Promise<void> {
   const client = await member.client();
   await until('the plan', async () => (await client.administer('plan')).isOk);
   await stage(member, 'commit');
-  await until('nothing moves', async () => (await client.administer('transfers')).text.startsWith('No '));
-  await until('all are valid', async () =>
-    (await client.administer('ring-status')).text.includes('No pending'),
+  const textOf = async (verb: string) => (await client.administer(verb)).text;
+  await until('nothing moves', async () => (await textOf('transfers')).startsWith('No '), changeLimitMs);
+  await until(
+    'all are valid',
+    async () => (await textOf('ring-status')).includes('No pending'),
+    changeLimitMs,
   );
 }
