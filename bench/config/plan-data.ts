@@ -91,6 +91,9 @@ export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
     });
 }
 
+/** Matches a name with a dot, except for the built-in RKV commands that do not call a service. */
+const serviceCallName = /^(?!rkv\.(?!quorum$|typed$))[\w-]+\../i;
+
 /**
  * Whether the load may call a service of an rkv cluster, whose keys DBSIZE and SCAN do not see. The commands of
  * `--vnode` have such names too, and only the server can tell them apart.
@@ -101,7 +104,7 @@ export function mayCallService({
   preload,
 }: Pick<WholePlan, 'operations' | 'preload'> & { driver: string }): boolean {
   const commands = [...operations, preload].flatMap((one) => one?.command?.commands ?? []);
-  return driver === 'rkv' && commands.some(([name]) => /^[\w-]+\../.test(String(name?.[0])));
+  return driver === 'rkv' && commands.some(([name]) => serviceCallName.test(String(name?.[0])));
 }
 
 export function cleanUpNotes(plan: WholePlan & { driver: string }): string[] {

@@ -125,12 +125,12 @@ function describeModules(modules: readonly LoadedModule[]): Record<string, strin
   return texts;
 }
 
-/** A server reads its modules when it starts, so one that starts later could run other code than the rest. */
+/** A server reads its modules when it starts, so one that starts later could run different code from the others. */
 function checkUnchanged(modules: readonly LoadedModule[]): void {
   const changed = modules.find(({ path, digest }) => moduleDigest(path) !== digest);
   if (changed !== undefined)
     throw new RkvError(
-      `${changed.path} changed during the run, so the node would run other code than the rest`,
+      `${changed.path} changed during the run, so the node would run different code from the others`,
     );
 }
 

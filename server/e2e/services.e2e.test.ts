@@ -18,6 +18,7 @@ import { until } from '../testing/test-server.js';
 afterEach(cleanUp);
 
 const source = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
+/** Paces the clients and the health checks. No assertion depends on this time. */
 const pause = () => new Promise((done) => setTimeout(done, 40));
 
 function serviceFlags(text: string): string[] {

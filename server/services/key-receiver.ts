@@ -214,8 +214,8 @@ export class KeyReceiver implements TransferReceiver {
   }
 }
 
-/** Both are temporary, so the sender retries soon and logs nothing. */
-const otherRing: Refusal = { code: 'busy', why: 'the receiver has another ring than the sender' };
+/** These two refusals are temporary, so the sender retries soon and logs nothing. */
+const otherRing: Refusal = { code: 'busy', why: 'the receiver and the sender have different rings' };
 const stillCopying: Refusal = {
   code: 'busy',
   why: 'the receiver is still busy with an earlier copy of the partition',

@@ -37,7 +37,7 @@ export function answerTimeoutMs({ limits }: ServiceContext, { timeoutMs = 0 }: C
   return Math.max(timeoutMs, limits.requestTimeoutMs) + slackMs;
 }
 
-/** Whether a member that takes no requests now is probably about to. A longer wait would tie up all clients. */
+/** Whether an unavailable member is probably about to return. A longer wait would tie up all clients. */
 export function isRestarting({ handover, links, limits }: ServiceContext, member: number): boolean {
   return (
     (handover.hasStopped(member) || handover.isStarting) && links.downMs(member) < limits.requestTimeoutMs

@@ -1,5 +1,5 @@
 /**
- * Keeps the replicas of a service's keys alike. A write sends the key's whole state to the other replicas, and
+ * Keeps the replicas of a service's keys in sync. A write sends the key's whole state to the other replicas, and
  * a read collects their states. Both only ever merge, so messages may be repeated or arrive in any order. The
  * writes of one event loop turn share one `encode` per key, and one message per member.
  */

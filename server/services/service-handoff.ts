@@ -235,7 +235,7 @@ export class ServiceHandoff {
     if (context.registry.isUp[member] !== 1) return 'the receiver cannot be reached';
     if (status.isAbsent(member))
       return 'the receiver does not run the service; restart it with the same --service';
-    if (status.reportOf(member) === undefined) return 'the receiver has another ring than the sender';
+    if (status.reportOf(member) === undefined) return 'the receiver and the sender have different rings';
     if (vnode?.role === 'hints') return 'the members do not use the receiver yet';
     const isReady = isCopy(kind)
       ? status.isFilled(positionOf(source))

@@ -32,11 +32,6 @@ function compareCalls(id: string, { nodes, depth }: { nodes: number; depth: numb
     unit: '',
     prepare: async ({ isQuick }) => {
       const servers = [await startRkvServer(flags)];
-      while (servers.length < nodes) {
-        servers.push(await startRkvServer(flags, `perf${servers.length}@127.0.0.1`));
-        await joinAndCommit(servers.at(-1)!, servers[0]!);
-        await settle(servers);
-      }
       const requests = (isQuick ? 5000 : 100_000) * Math.sqrt(depth);
       const cpuMs = async () => (await Promise.all(servers.map(cpuMsOf))).reduce((sum, ms) => sum + ms);
       const cpuUsOf = async (command: readonly string[]) => {
@@ -44,7 +39,19 @@ function compareCalls(id: string, { nodes, depth }: { nodes: number; depth: numb
         await send(servers[0]!, ['-r', 100_000, '-n', requests, '-P', depth], command);
         return (((await cpuMs()) - beforeMs) * 1000) / requests;
       };
-      for (const command of [set, add, set, add]) await cpuUsOf(command);
+      try {
+        while (servers.length < nodes) {
+          servers.push(await startRkvServer(flags, `perf${servers.length}@127.0.0.1`));
+          await joinAndCommit(servers.at(-1)!, servers[0]!);
+          await settle(servers);
+        }
+        // A call that fails would look cheap, so this one throws on an error reply.
+        await request(servers[0]!.port, ...add);
+        for (const command of [set, add, set, add]) await cpuUsOf(command);
+      } catch (error) {
+        await endAll(servers);
+        throw error;
+      }
       return {
         once: async () => {
           const [setFirst, first] = [await cpuUsOf(set), await cpuUsOf(add)];
@@ -73,6 +80,8 @@ async function moveKeys(keys: number): Promise<ProcessReport & { seconds: number
   try {
     await send(servers[0], ['-r', 1e9, '-n', keys, '-P', 16], add);
     const before = (await ask(servers[0], 'report')) as ProcessReport;
+    if (before.keys < keys / 2)
+      throw new CannotMeasureError(`only ${before.keys} of ${keys} keys were stored`);
     for (const server of servers) await ask(server, 'watch');
     const startedMs = performance.now();
     await joinAndCommit(servers[1], servers[0]);

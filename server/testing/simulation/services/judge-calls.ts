@@ -60,7 +60,9 @@ function wrongRead(
   const taken = takes.flatMap((take) => (hasFailed(take) ? [] : (take.reply ?? [])));
   const takenUnseen = takes.filter((take) => hasFailed(take) && !isRefused(take)).length;
   const adds = writes.filter((write) => callOf(write).verb === 'add');
-  for (const list of listsIn(get)) {
+  const lists = listsIn(get);
+  if (lists.length === 0) return violation('I68', get, 'which is not a list of IDs');
+  for (const list of lists) {
     const counts = new Map<string, number>();
     for (const id of [...list, ...taken]) counts.set(id, (counts.get(id) ?? 0) + 1);
     const twice = [...counts].find(([, count]) => count > 1);
