@@ -5,16 +5,27 @@ import { profileSchema } from './profile.js';
 
 export const suiteFileName = 'suite.json';
 
+/** The interval is that of this effect alone, and is null while there are too few pairs. */
+const effectSchema = z.object({
+  effect: z.number(),
+  interval: z.object({ low: z.number(), high: z.number() }).nullable(),
+});
+
 const suiteMetricSchema = z.object({
   metric: z.string(),
   /** The geometric mean of each side, in the metric's unit. */
   values: z.array(z.number()),
-  /** Omitted for one store. The interval is that of this effect alone, and is null while there are too few pairs. */
-  change: z
-    .object({
-      effect: z.number(),
-      interval: z.object({ low: z.number(), high: z.number() }).nullable(),
+  /** The value of each side in each pair, or in each round on one store. A pair that lacks a value is null. */
+  pairValues: z.array(z.array(z.number()).nullable()).optional(),
+  /** Omitted for one store. */
+  change: effectSchema
+    .extend({
       outcome: outcomeSchema,
+      /**
+       * The change without the time that the machine took from the sides. If it is present, the outcome follows from it.
+       * All other numbers are as measured.
+       */
+      undisturbed: effectSchema.optional(),
     })
     .optional(),
 });
@@ -39,10 +50,26 @@ const loadReportSchema = z.object({
   /** Set if the metrics do not explain the state. */
   reason: z.string().optional(),
   pairs: z.number().int(),
-  /** The metric that decided comes first. */
+  /** Set if the load has a tolerance of its own, in place of the suite's. */
+  tolerance: z.number().optional(),
+  /** The worst metric comes first. */
   metrics: z.array(suiteMetricSchema),
 });
 export type LoadReport = z.infer<typeof loadReportSchema>;
+
+/** The geometric mean over the loads, from the pairs that measured all of them. Memory loads are not part of it. */
+const overallSchema = z.object({
+  /** The names of the loads in the mean. */
+  loads: z.array(z.string()),
+  pairs: z.number().int(),
+  /** Null if the mean is only reported. Its state and outcomes are then those at the suite's tolerance. */
+  tolerance: z.number().nullable(),
+  state: z.enum(loadStates),
+  reason: z.string().optional(),
+  /** The worst metric comes first. */
+  metrics: z.array(suiteMetricSchema),
+});
+export type OverallReport = z.infer<typeof overallSchema>;
 
 export const suiteReportSchema = z.object({
   suite: z.string(),
@@ -51,11 +78,14 @@ export const suiteReportSchema = z.object({
   confidence: z.number(),
   tolerance: z.number().nullable(),
   seconds: z.number(),
+  /** Omitted unless at least two loads were measured together. */
+  overall: overallSchema.optional(),
   /** The worst load comes first. */
   loads: z.array(loadReportSchema),
   /** The redacted command line that repeats one load, if its name is appended. */
   repeat: z.string(),
   cautions: z.array(z.string()).optional(),
+  /** A failed check that is not required names something that is clearly worse, but not gated. */
   conclusion: conclusionSchema,
   profiles: z.array(profileSchema).optional(),
 });

@@ -11,7 +11,7 @@ import { type ProfileArguments, profileFlags, profileWish } from '../config/prof
 import { ResolvedConfig } from '../config/resolved-config.js';
 import type { BenchConfigInput } from '../config/schema.js';
 import { prepareTests, runTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
-import { asksForSuite, type SuiteArguments, suiteFlags } from '../experiments/suite/suite-flags.js';
+import { asksForSuite, type SuiteArguments, suiteFlags } from '../config/suite-flags.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { concludeRun } from '../judge/conclude-run.js';
 import { type JunitSuite, writeJunit } from '../report/files/index.js';

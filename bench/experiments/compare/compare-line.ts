@@ -7,7 +7,8 @@ import { type ProfileArguments, profileWish } from '../../config/profile-flags.j
 import type { WithSides } from '../../config/sides.js';
 import type { Metric } from '../../statistics/index.js';
 import { ArgumentReader } from '../read-arguments.js';
-import type { SuiteArguments } from '../suite/suite-flags.js';
+import { asksForSuite, type SuiteArguments } from '../../config/suite-flags.js';
+import { readTolerances, type Tolerances } from './tolerances.js';
 
 export interface CompareArguments extends WithSides<RunArguments>, ProfileArguments, SuiteArguments {
   sides?: string[] | undefined;
@@ -17,7 +18,7 @@ export interface CompareArguments extends WithSides<RunArguments>, ProfileArgume
   pairs?: string | undefined;
   noisePairs?: string | undefined;
   confidence: string;
-  tolerance?: string | undefined;
+  tolerance?: string | string[] | undefined;
   markdown: boolean;
   chart?: string | undefined;
 }
@@ -35,7 +36,10 @@ export interface CompareSettings {
   readonly noisePairs: number | undefined;
   readonly maxTimeMs: number | undefined;
   readonly confidence: number;
+  /** The plain tolerance. */
   readonly tolerance: number | undefined;
+  /** Only a suite has more than the plain one. */
+  readonly tolerances: Tolerances;
   readonly strict: boolean;
 }
 
@@ -76,6 +80,9 @@ function readSettings(given: CompareLine, paths: readonly string[]): CompareSett
   const maxTimeMs = given.maxTime === undefined ? undefined : parseDurationMs(String(given.maxTime));
   if (typeof maxTimeMs === 'string' || maxTimeMs === 0)
     reader.reject('--max-time', `"${given.maxTime}" is not a duration above zero; use for example 10m`);
+  const tolerances = readTolerances(reader, [given.tolerance ?? []].flat(), '--tolerance');
+  if (!asksForSuite(given) && (tolerances.overall !== undefined || tolerances.named.length > 0))
+    reader.reject('--tolerance', 'only a suite has named tolerances; add --suite, or use for example 5%');
   const settings = {
     method: methods.find((method) => method === given.method),
     // A repeated metric would count twice in the adjustment for multiple tests.
@@ -84,7 +91,8 @@ function readSettings(given: CompareLine, paths: readonly string[]): CompareSett
     noisePairs: count(given.noisePairs, '--noise-pairs', 0),
     maxTimeMs: maxTimeMs as number | undefined,
     confidence: Number(given.confidence ?? defaultConfidence),
-    tolerance: given.tolerance === undefined ? undefined : reader.percentage(given.tolerance, '--tolerance'),
+    tolerance: tolerances.plain,
+    tolerances,
     strict: given.strict === true,
   };
   if (settings.method !== given.method) reader.reject('--method', `"${given.method}" is not slices or runs`);

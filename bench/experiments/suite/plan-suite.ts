@@ -15,6 +15,7 @@ import type { Metric } from '../../statistics/index.js';
 import type { CompareLine } from '../compare/compare-line.js';
 import type { Subject } from '../compare/comparison-gate.js';
 import { type PlannedSide, planSides } from '../compare/comparison-sides.js';
+import type { Tolerances } from '../compare/tolerances.js';
 import { sliceObstacle } from '../paired/slice-obstacle.js';
 import { slicedDurationsMs, sliceMsMin } from '../paired/timetable.js';
 import { ArgumentReader } from '../read-arguments.js';
@@ -26,12 +27,26 @@ export interface SuiteLoad {
   readonly sides: readonly PlannedSide[];
   /** Undefined for the default gate. */
   readonly metrics: readonly Metric[] | undefined;
+  /** Set if the load has a tolerance of its own, in place of the suite's. */
+  readonly tolerance?: number | undefined;
+  /** Loads with the same value have the same preload and leave its data as they found it, so they can share it. */
+  readonly sharedData?: string | undefined;
+  /** The same load on more keys, in ascending order. The suite uses the largest that the stores preload in time. */
+  readonly larger?: readonly LargerLoad[] | undefined;
+}
+
+export interface LargerLoad extends Pick<SuiteLoad, 'sides' | 'sharedData'> {
+  /** The number of keys, divided by that of the load itself. */
+  readonly factor: number;
 }
 
 export interface SuitePlan {
   readonly name: string;
   readonly isBuiltIn: boolean;
   readonly subject: Subject;
+  /** The tolerance of every load that has none of its own. */
+  readonly tolerance: number | undefined;
+  readonly overallTolerance: number | undefined;
   /** Every key begins with this, unless rkv starts all stores. */
   readonly keyPrefix: string;
   readonly loads: readonly SuiteLoad[];
@@ -50,7 +65,10 @@ const loadKeys = ['workload', 'operations', 'command', 'commands', 'groups', 'pr
 const problemsMax = 10;
 
 /** Rejects with a ConfigurationError. */
-export async function planSuite(given: CompareLine & { suite: string }): Promise<SuitePlan> {
+export async function planSuite(
+  given: CompareLine & { suite: string },
+  tolerances: Tolerances = { named: [] },
+): Promise<SuitePlan> {
   const written = await readSuite(given.suite, given.load);
   const shared = await sharedSettings(given);
   const { sides: stores, subject } = await planSides([], { ...given, cleanUp: undefined }, shared);
@@ -81,7 +99,7 @@ export async function planSuite(given: CompareLine & { suite: string }): Promise
   }
   if (problems.length > 0) throw new ConfigurationError(problems.slice(0, problemsMax));
   if (loads.length === 0) throw new ConfigurationError(`no load can run, because ${skipped[0]!.reason}`);
-  return { ...suite, loads, skipped };
+  return { ...suite, tolerance: tolerances.plain, overallTolerance: tolerances.overall, loads, skipped };
 }
 
 /** Returns the settings of `--config`, which apply to every load as flags do. */

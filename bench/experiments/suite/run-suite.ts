@@ -5,7 +5,6 @@ import { withoutAbsolutePaths } from '../../../results/text/portable-paths.js';
 import { groupPlans } from '../../config/client-groups.js';
 import { flagText } from '../../config/flags.js';
 import { profileWish } from '../../config/profile-flags.js';
-import { waitMsMax } from '../../config/time-schema.js';
 import { plainText } from '../../report/terminal/text-table.js';
 import { describePlace, isExistingStore } from '../../run/store-data/inspect-store.js';
 import {
@@ -18,16 +17,13 @@ import { profileLoads, profilesText } from '../profile/index.js';
 import { runSeries } from '../series/run-series.js';
 import type { Series } from '../series/series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
-import { concludeSuite } from './conclude-suite.js';
-import { gatedMetrics } from './judge-load.js';
-import { measureSuite } from './measure-suite.js';
+import { assessSuite } from './assess-suite.js';
 import { planSuite, type SuiteLoad, type SuitePlan } from './plan-suite.js';
 import { suiteMarkdown, suiteText } from './render-suite.js';
 import { repeatCommand } from './repeat-command.js';
-import { SharedStores } from './shared-stores.js';
 
 type Command = 'run' | 'compare';
-type Settings = Pick<CompareSettings, 'confidence' | 'tolerance' | 'strict' | 'maxTimeMs'>;
+type Settings = Pick<CompareSettings, 'confidence' | 'tolerances' | 'strict' | 'maxTimeMs'>;
 
 const profiledMax = 3;
 const refusedFlags =
@@ -36,7 +32,7 @@ const refusedFlags =
 /** Resolves with the exit code. */
 export async function runSuite(command: Command, line: CompareLine): Promise<number> {
   const { given, settings } = readSuiteLine(command, line);
-  const plan = await planSuite(given);
+  const plan = await planSuite(given, settings.tolerances);
   const { sides } = plan.loads[0]!;
   if (command === 'run' && sides.length > 1)
     throw new ConfigurationError('bench run measures one store; use bench compare for two');
@@ -52,13 +48,13 @@ export async function runSuite(command: Command, line: CompareLine): Promise<num
   } as const;
   return runSeries(request, async (series) => {
     announceWrites(series, plan);
-    const { found, stores } = await measure(series, plan, settings);
+    const { found, runsOf } = await assessSuite(series, plan, settings);
     const report: SuiteReport = { ...found, repeat: repeatCommand(command, given) };
     if (series.cautions.length > 0) report.cautions = [...series.cautions];
     const wish = profileWish(given);
     if (wish !== undefined && !series.isInterrupted) {
       series.note(plainText(report.conclusion.headline));
-      const worst = worstLoads(report, plan).map((load) => ({ name: load.name, sides: stores.runsOf(load) }));
+      const worst = worstLoads(report, plan).map((load) => ({ name: load.name, sides: runsOf(load) }));
       report.profiles = await profileLoads(series, worst, { wish, confidence: settings.confidence });
     }
     // Print first, so that a full disk cannot lose results that took long to measure.
@@ -88,7 +84,7 @@ function readSuiteLine(
   if (command === 'run') {
     const settings = {
       confidence: Number(defaultConfidence),
-      tolerance: undefined,
+      tolerances: { named: [] },
       strict: true,
       maxTimeMs: undefined,
     };
@@ -108,41 +104,6 @@ function announceWrites(series: Series, { loads, keyPrefix }: SuitePlan): void {
     const line = `The suite writes keys that begin with ${keyPrefix} to ${describePlace(plan)}, and deletes them after each load.`;
     if (isExistingStore(plan, side.found.driver)) series.announceWrites(side, { line, id: line });
   }
-}
-
-async function measure(
-  series: Series,
-  plan: SuitePlan,
-  settings: Settings,
-): Promise<{ found: Omit<SuiteReport, 'repeat'>; stores: SharedStores }> {
-  const { loads, subject, skipped } = plan;
-  const { confidence, tolerance, maxTimeMs } = settings;
-  const startedMs = performance.now();
-  const tests = loads.flatMap((load) => gatedMetrics(load, subject)).length;
-  const rules = { confidence, tolerance, subject, tests };
-  // The series' own deadline would also cut off the profiles.
-  const deadline = new AbortController();
-  const hasDeadline = maxTimeMs !== undefined;
-  if (hasDeadline) setTimeout(() => deadline.abort(), Math.min(maxTimeMs, waitMsMax)).unref();
-  const signal = AbortSignal.any([series.signal, deadline.signal]);
-  const stores = new SharedStores(series, plan, signal);
-  const measured = await measureSuite(
-    { note: series.note, signal },
-    { loads, stores, rules, hasDeadline },
-  ).finally(() => stores.close());
-  const found = {
-    suite: plan.name,
-    sides: loads[0]!.sides.map(({ label, plan, found }, side) => ({
-      label,
-      version: stores.versions[side] ?? null,
-      started: !isExistingStore(groupPlans(plan)[0]!, found.driver),
-    })),
-    confidence,
-    tolerance: tolerance ?? null,
-    seconds: (performance.now() - startedMs) / 1000,
-    ...concludeSuite(measured, { ...settings, skipped, isInterrupted: series.isInterrupted }),
-  };
-  return { found, stores };
 }
 
 /** A user who picks only a few loads gets their profiles whatever the result. A profile cannot explain memory. */

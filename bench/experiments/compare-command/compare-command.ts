@@ -15,20 +15,20 @@ import { defaultMaxTime } from '../paired/compare-in-slices.js';
 import { slicedDurationsMs } from '../paired/timetable.js';
 import { runSeries } from '../series/run-series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
-import { asksForSuite, suiteFlags } from '../suite/suite-flags.js';
-import { compareFolders } from './compare-folders.js';
+import { asksForSuite, suiteFlags } from '../../config/suite-flags.js';
+import { compareFolders } from '../compare/compare-folders.js';
 import {
   type CompareArguments,
   defaultConfidence,
   isFolder,
   readCompareLine,
   refusedFlags,
-} from './compare-line.js';
-import type { Comparison } from './comparison.js';
-import { withAnswer } from './comparison-answer.js';
-import { classicMetrics } from './comparison-gate.js';
-import { comparisonMarkdown } from './comparison-markdown.js';
-import { comparisonText } from './comparison-text.js';
+} from '../compare/compare-line.js';
+import type { Comparison } from '../compare/comparison.js';
+import { withAnswer } from '../compare/comparison-answer.js';
+import { classicMetrics } from '../compare/comparison-gate.js';
+import { comparisonMarkdown } from '../compare/comparison-markdown.js';
+import { comparisonText } from '../compare/comparison-text.js';
 import { measureComparison } from './measure-comparison.js';
 import { planComparison, wholeRunDefaults } from './plan-comparison.js';
 
@@ -45,7 +45,8 @@ const text = { type: 'string', requiresArg: true } as const;
 const ownFlags = {
   tolerance: {
     ...text,
-    describe: 'Largest regression that passes, such as 5%. By default, any significant regression fails',
+    describe:
+      "Largest regression that passes, such as 5%. By default, any significant regression fails. With --suite, repeat it to limit the mean over the loads (overall=2%) or to accept a known regression ('z*=25%')",
   },
   metric: {
     ...text,

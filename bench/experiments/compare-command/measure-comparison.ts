@@ -8,16 +8,16 @@ import { plannedMs } from '../../load/load-plan.js';
 import { metricValue } from '../../statistics/index.js';
 import { compareInSlices } from '../paired/compare-in-slices.js';
 import type { Series } from '../series/series.js';
-import type { CompareSettings } from './compare-line.js';
-import { compareSides, ratioMetrics, tooFewText } from './compare-sides.js';
-import type { Comparison, Side } from './comparison.js';
-import type { Gate } from './comparison-gate.js';
-import { ownFolders, type PlannedSide } from './comparison-sides.js';
-import { noiseText } from './comparison-text.js';
+import type { CompareSettings } from '../compare/compare-line.js';
+import { compareSides, ratioMetrics, tooFewText } from '../compare/compare-sides.js';
+import type { Comparison, Side } from '../compare/comparison.js';
+import type { Gate } from '../compare/comparison-gate.js';
+import { ownFolders, type PlannedSide } from '../compare/comparison-sides.js';
+import { noiseText } from '../compare/comparison-text.js';
 import { measureSides } from './measure-sides.js';
-import { noiseFloor } from './noise-floor.js';
+import { noiseFloor } from '../compare/noise-floor.js';
 import { type ComparisonPlan, wholeRunDefaults } from './plan-comparison.js';
-import { runsNeeded } from './test-difference.js';
+import { runsNeeded } from '../compare/test-difference.js';
 
 /** A pair is cut off only well after --max-time, and a very short limit still allows a first pair. */
 const cutOff = { factor: 1.05, msMin: 30_000 };

@@ -3,9 +3,9 @@ import { ConfigurationError } from '../../../platform/configuration-error.js';
 import type { Metric } from '../../statistics/index.js';
 import { sliceObstacle, uninterruptedReason } from '../paired/slice-obstacle.js';
 import { defaultDurationMs } from '../paired/timetable.js';
-import { type CompareLine, type CompareSettings, readCompareLine } from './compare-line.js';
-import { chooseGate, classicMetrics, type Gate } from './comparison-gate.js';
-import { type PlannedSide, planSides } from './comparison-sides.js';
+import { type CompareLine, type CompareSettings, readCompareLine } from '../compare/compare-line.js';
+import { chooseGate, classicMetrics, type Gate } from '../compare/comparison-gate.js';
+import { type PlannedSide, planSides } from '../compare/comparison-sides.js';
 
 export const wholeRunDefaults = { pairs: 10, noisePairs: 4, durationMs: 5000 };
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { groupsOf } from '../../config/client-groups.js';
 import { withFolder } from '../../testing/run-rkv.js';
-import type { CompareLine } from './compare-line.js';
+import type { CompareLine } from '../compare/compare-line.js';
 import { planComparison } from './plan-comparison.js';
 
 const store = ['redis://127.0.0.1:1', 'redis://127.0.0.1:2'];

@@ -8,8 +8,8 @@ import { plainText } from '../../report/terminal/text-table.js';
 import { turns } from '../interleave.js';
 import { progressText } from '../series/progress-text.js';
 import type { Series, SeriesRun } from '../series/series.js';
-import type { Side } from './comparison.js';
-import { ownFolders } from './comparison-sides.js';
+import type { Side } from '../compare/comparison.js';
+import { ownFolders } from '../compare/comparison-sides.js';
 
 interface MeasureOptions {
   readonly sides: readonly (SeriesRun & { readonly label: string })[];

@@ -1,4 +1,4 @@
-// The flags that `bench compare` and `bench run` have for suites. The rest of this folder is imported on demand.
+// The flags that `bench compare` and `bench run` have for suites. The code that runs a suite is imported on demand.
 
 export interface SuiteArguments {
   suite?: string | undefined;

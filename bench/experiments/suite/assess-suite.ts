@@ -1,0 +1,57 @@
+// Measures a planned suite within its time, and concludes.
+import type { SuiteReport } from '../../../results/suite.js';
+import { groupPlans } from '../../config/client-groups.js';
+import { waitMsMax } from '../../config/time-schema.js';
+import { isExistingStore } from '../../run/store-data/inspect-store.js';
+import type { CompareSettings } from '../compare/compare-line.js';
+import type { Series } from '../series/series.js';
+import { concludeSuite } from './conclude-suite.js';
+import { gatedMetrics } from './judge-load.js';
+import { measureSuite } from './measure-suite.js';
+import type { SuiteLoad, SuitePlan } from './plan-suite.js';
+import { SharedStores } from './shared-stores.js';
+
+interface Assessment {
+  readonly found: Pick<
+    SuiteReport,
+    'suite' | 'sides' | 'confidence' | 'tolerance' | 'seconds' | 'overall' | 'loads' | 'conclusion'
+  >;
+  /** Returns the runs of a load as it was measured, with their preload and cleanup. */
+  runsOf(load: SuiteLoad): SuiteLoad['sides'];
+}
+
+export async function assessSuite(
+  series: Series,
+  plan: SuitePlan,
+  settings: Pick<CompareSettings, 'confidence' | 'strict' | 'maxTimeMs'>,
+): Promise<Assessment> {
+  const { loads, subject, skipped, tolerance } = plan;
+  const { confidence, maxTimeMs } = settings;
+  const startedMs = performance.now();
+  const tests = loads.flatMap((load) => gatedMetrics(load, subject)).length;
+  const rules = { confidence, tolerance, subject, tests };
+  // The series' own deadline would also cut off the profiles.
+  const deadline = new AbortController();
+  const hasDeadline = maxTimeMs !== undefined;
+  if (hasDeadline) setTimeout(() => deadline.abort(), Math.min(maxTimeMs, waitMsMax)).unref();
+  const signal = AbortSignal.any([series.signal, deadline.signal]);
+  const stores = new SharedStores(series, plan, signal);
+  const measured = await measureSuite(
+    { note: series.note, signal },
+    { loads, stores, rules, hasDeadline },
+  ).finally(() => stores.close());
+  const found = {
+    suite: plan.name,
+    sides: loads[0]!.sides.map(({ label, plan, found }, side) => ({
+      label,
+      version: stores.versions[side] ?? null,
+      started: !isExistingStore(groupPlans(plan)[0]!, found.driver),
+    })),
+    confidence,
+    tolerance: tolerance ?? null,
+    seconds: (performance.now() - startedMs) / 1000,
+    ...concludeSuite(measured, { ...settings, tolerance, skipped, isInterrupted: series.isInterrupted }),
+  };
+  return { found, runsOf: (load) => stores.runsOf(load) };
+}
+
