@@ -54,4 +54,3 @@ export async function assessSuite(
   };
   return { found, runsOf: (load) => stores.runsOf(load) };
 }
-

@@ -1,4 +1,5 @@
 // The built-in suite for every driver. It needs only get, put and delete.
+import type { BuiltInSuite } from './built-in-suite.js';
 
 const reads = { operations: [['get', 1]], preload: true };
 const updates = { operations: [['put', 1]], preload: true };
@@ -18,7 +19,7 @@ const mixed = {
   preload: true,
 };
 
-export const kvSuite = {
+export const kvSuite: BuiltInSuite = {
   workers: 8,
   keyGenerator: 'uniform_int:1000',
   valueGenerator: 'fixed_bin:100',

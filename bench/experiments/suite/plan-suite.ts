@@ -5,6 +5,7 @@ import { ConfigurationError, type ConfigurationProblem } from '../../../platform
 import { startsStore } from '../../config/bench-plan.js';
 import { groupPlans, operationsOf, withLoads } from '../../config/client-groups.js';
 import { overlaid } from '../../config/config-layer.js';
+import { settingsIn } from '../../config/overridden-settings.js';
 import { askedOf } from '../../config/plan-operations.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
@@ -19,12 +20,17 @@ import type { Tolerances } from '../compare/tolerances.js';
 import { sliceObstacle } from '../paired/slice-obstacle.js';
 import { slicedDurationsMs, sliceMsMin } from '../paired/timetable.js';
 import { ArgumentReader } from '../read-arguments.js';
+import { operationKeys } from './inherit-load.js';
 import { isolateLoad } from './isolate-load.js';
-import { isBuiltInSuite, readSuite, type WrittenLoad } from './read-suite.js';
+import { isBuiltInSuite, readSuite, type WrittenLoad, type WrittenSuite } from './read-suite.js';
+import { sharedDataOf } from './shared-data.js';
+import { suiteTolerances } from './suite-tolerances.js';
 
 export interface SuiteLoad {
   readonly name: string;
   readonly sides: readonly PlannedSide[];
+  /** Whether all its commands are those of a built-in suite, which are known to stay under the key prefix. */
+  readonly isBuiltIn: boolean;
   /** Undefined for the default gate. */
   readonly metrics: readonly Metric[] | undefined;
   /** Set if the load has a tolerance of its own, in place of the suite's. */
@@ -61,8 +67,10 @@ const defaultTimes = {
   inProcess: { duration: '800ms', warmUp: '200ms' },
 };
 /** These would turn all loads into the same one. */
-const loadKeys = ['workload', 'operations', 'command', 'commands', 'groups', 'preload'];
+const loadKeys = [...operationKeys, 'preload'];
 const problemsMax = 10;
+const fixedKeysNote =
+  'The key generator has no effect on loads whose operations have their own, such as *-10k.';
 
 /** Rejects with a ConfigurationError. */
 export async function planSuite(
@@ -70,36 +78,56 @@ export async function planSuite(
   tolerances: Tolerances = { named: [] },
 ): Promise<SuitePlan> {
   const written = await readSuite(given.suite, given.load);
+  const { plain, overall, byLoad } = suiteTolerances(written, tolerances);
   const shared = await sharedSettings(given);
   const { sides: stores, subject } = await planSides([], { ...given, cleanUp: undefined }, shared);
-  checkStores(given.suite, stores);
+  checkStores(written, stores);
   const isInProcess = stores.some(({ plan, found }) => mayBeInProcess(plan, found.driver));
   const areStarted = stores.every(({ plan }) => startsStore(plan));
   const keyPrefix =
     groupPlans(stores[0]!.plan)[0]!.keyPrefix ??
     (areStarted ? 'rkv:' : `rkv:${randomBytes(3).toString('hex')}:`);
-  const suite = { name: given.suite, isBuiltIn: isBuiltInSuite(given.suite), subject, keyPrefix };
-  const [loads, skipped, problems]: [SuiteLoad[], SuitePlan['skipped'][number][], ConfigurationProblem[]] = [
-    [],
-    [],
-    [],
-  ];
-  for (const { name, metrics, config: own } of written) {
-    const config = overlaid(defaultTimes[isInProcess ? 'inProcess' : 'server'], { keyPrefix }, own, shared);
+  const hasGivenKeys = given.keyGenerator !== undefined || settingsIn([shared]).has('keyGenerator');
+  const context = { given, stores, keyPrefix, hasGivenKeys };
+  // One store has no baseline that it could be worse than.
+  const ifCompared = (share: number | undefined): number | undefined =>
+    stores.length > 1 ? share : undefined;
+  const loads: SuiteLoad[] = [];
+  const skipped: SuitePlan['skipped'][number][] = [];
+  const problems: ConfigurationProblem[] = [];
+  for (const load of written.loads) {
+    const { name } = load;
+    const times = defaultTimes[isInProcess ? 'inProcess' : 'server'];
+    const config = overlaid(times, { keyPrefix }, load.config, shared);
     try {
-      const lacking = given.suite === 'kv' ? await lackingOperation(own, stores[0]!) : undefined;
+      const isKv = written.base === 'kv' && load.isBuiltIn;
+      const lacking = isKv ? await lackingOperation(load.config, stores[0]!) : undefined;
       if (lacking !== undefined) skipped.push({ name, reason: `the driver has no ${lacking}` });
-      else loads.push(await planLoad({ name, metrics, config }, given, { ...suite, stores }));
+      else
+        loads.push({
+          ...(await planLoad({ ...load, config }, context)),
+          tolerance: ifCompared(byLoad.get(name)),
+        });
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;
-      for (const one of error.problems)
-        if (problems.every(({ message }) => message !== one.message))
-          problems.push({ ...one, path: [`loads.${name}`, one.path].filter(Boolean).join(': ') });
+      for (const problem of error.problems)
+        if (problems.every(({ message }) => message !== problem.message))
+          problems.push({ ...problem, path: [`loads.${name}`, problem.path].filter(Boolean).join(': ') });
     }
+    if (problems.length >= problemsMax) break;
   }
   if (problems.length > 0) throw new ConfigurationError(problems.slice(0, problemsMax));
   if (loads.length === 0) throw new ConfigurationError(`no load can run, because ${skipped[0]!.reason}`);
-  return { ...suite, tolerance: tolerances.plain, overallTolerance: tolerances.overall, loads, skipped };
+  return {
+    name: given.suite,
+    isBuiltIn: isBuiltInSuite(given.suite),
+    subject,
+    tolerance: ifCompared(plain),
+    overallTolerance: ifCompared(overall),
+    keyPrefix,
+    loads,
+    skipped,
+  };
 }
 
 /** Returns the settings of `--config`, which apply to every load as flags do. */
@@ -120,15 +148,15 @@ async function sharedSettings(given: CompareLine): Promise<BenchConfigInput> {
   return config;
 }
 
-function checkStores(suite: string, stores: readonly PlannedSide[]): void {
+function checkStores({ base }: WrittenSuite, stores: readonly PlannedSide[]): void {
   const other = stores.find(({ plan }) => !['redis', 'rkv'].includes(plan.driver));
   if (stores.length > 2)
     throw new ConfigurationError(
       `--suite compares two sides, and there are ${stores.length}; run it once for each candidate`,
     );
-  if (suite === 'redis' && other !== undefined)
+  if (base === 'redis' && other !== undefined)
     throw new ConfigurationError(
-      `--suite redis needs the redis driver, not "${other.plan.driver}"; use --suite kv`,
+      `the redis suite needs the redis driver, not "${other.plan.driver}"; use the kv suite`,
     );
 }
 
@@ -142,23 +170,60 @@ async function lackingOperation(
     .find((name) => found.driver.operations?.includes(name) === false);
 }
 
-type Context = Pick<SuitePlan, 'isBuiltIn' | 'keyPrefix'> & { stores: readonly PlannedSide[] };
+interface Context {
+  readonly given: CompareLine;
+  readonly stores: readonly PlannedSide[];
+  readonly keyPrefix: string;
+  /** Whether a flag or `--config` sets the key generator of all loads. */
+  readonly hasGivenKeys: boolean;
+}
 
-async function planLoad(
-  { name, config, metrics }: WrittenLoad,
-  given: CompareLine,
-  context: Context,
-): Promise<SuiteLoad> {
-  const { sides } = await planSides([], { ...given, cleanUp: undefined }, config);
-  const problem = loadProblem(sides, context);
-  if (problem !== undefined) throw new ConfigurationError(problem);
-  for (const side of sides) await checkLoad(side);
+async function planLoad(load: WrittenLoad, context: Context): Promise<SuiteLoad> {
+  const { name, isBuiltIn, config, keyCounts: [keyCount = 1, ...largerCounts] = [] } = load;
+  const sides = await planLoadSides(load, context);
   const reader = new ArgumentReader();
-  const gated = [...new Set(metrics ?? given.metric)].map((metric) => reader.metric(metric, 'metrics'));
+  const gated = [...new Set(load.metrics ?? context.given.metric)].map((metric) =>
+    reader.metric(metric, 'metrics'),
+  );
   reader.done();
-  // The suite chose the prefix, and has its own rules for commands that do not get it.
-  for (const side of sides) side.notes = side.notes.filter((note) => !note.startsWith('--key-prefix'));
-  return { name, sides: sides.map(withOwnKeys), metrics: gated.length > 0 ? gated : undefined };
+  const larger: LargerLoad[] = [];
+  for (const count of context.hasGivenKeys ? [] : largerCounts) {
+    const resized = { ...load, config: overlaid(config, { keyGenerator: `uniform_int:${count}` }) };
+    const sides = await planLoadSides(resized, context);
+    larger.push({ factor: count / keyCount, sides, sharedData: sharedDataOf(load, sides, gated) });
+  }
+  return {
+    name,
+    isBuiltIn,
+    sides,
+    metrics: gated.length > 0 ? gated : undefined,
+    sharedData: sharedDataOf(load, sides, gated),
+    larger: larger.length > 0 ? larger : undefined,
+  };
+}
+
+async function planLoadSides(load: WrittenLoad, context: Context): Promise<PlannedSide[]> {
+  const planned = await planSides([], { ...context.given, cleanUp: undefined }, load.config);
+  const sides = load.missesKeys ? planned.sides.map(withAbsentKeys) : planned.sides;
+  const problem = loadProblem(sides, load.isBuiltIn, context);
+  if (problem !== undefined) throw new ConfigurationError(problem);
+  for (const side of sides) {
+    await checkLoad(side);
+    // The suite chose the prefix, and has its own rules for commands that do not get it.
+    side.notes = side.notes.filter((note) => !note.startsWith('--key-prefix'));
+    const operations = operationsOf(side.plan);
+    if (context.hasGivenKeys && operations.every(({ keyGenerator }) => keyGenerator !== undefined))
+      side.notes.push(fixedKeysNote);
+  }
+  return sides.map(withOwnKeys);
+}
+
+/** The preload is already planned, so it keeps the keys without the suffix, whichever generator the user chose. */
+function withAbsentKeys(side: PlannedSide): PlannedSide {
+  return {
+    ...side,
+    plan: withLoads(side.plan, ({ keyGenerator }) => ({ keyGenerator: ['to_binstr', '~s-', keyGenerator] })),
+  };
 }
 
 /** Two drivers may share one running store, where each has to clean up only its own keys. */
@@ -172,7 +237,8 @@ function withOwnKeys(side: PlannedSide, index: number): PlannedSide {
 
 function loadProblem(
   sides: readonly PlannedSide[],
-  { stores, keyPrefix, isBuiltIn }: Context,
+  isBuiltIn: boolean,
+  { stores, keyPrefix }: Context,
 ): string | undefined {
   for (const [index, side] of sides.entries()) {
     const { plan } = side;

@@ -2,6 +2,7 @@
 // constant, so that a faster side does not end up with different work. Every key and channel contains {key}, which gets
 // the prefix. A type is "small" or "large" by the default limits of its compact encoding.
 import { createHash } from 'node:crypto';
+import type { BuiltInLoad, BuiltInSuite } from './built-in-suite.js';
 
 function repeated(count: number, word: (index: number) => string, separator = ' '): string {
   return Array.from({ length: count }, (_, index) => word(index + 1)).join(separator);
@@ -54,16 +55,16 @@ const unpipelined = { workers: 8, connections: 'per-worker' };
 /** For commands that take tens of microseconds, so that a slice still has many batches. */
 const shallow = { workers: 4 };
 
-function load(command: string, ...settings: object[]): object {
+function load(command: string, ...settings: object[]): BuiltInLoad {
   return Object.assign({ operations: [{ name: 'command', weight: 1, command }] }, ...settings);
 }
 
-function memory(keys: number, command: string): object {
+function memory(keys: number, command: string): BuiltInLoad {
   const brief = { metrics: ['store_bytes_per_key'], duration: '20ms', warmUp: '0s', workers: 1 };
   return load('EXISTS {key}', data(keys, command), brief);
 }
 
-export const redisSuite = {
+export const redisSuite: BuiltInSuite = {
   duration: '60ms',
   warmUp: '15ms',
   workers: 64,

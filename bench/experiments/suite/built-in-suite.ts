@@ -1,0 +1,20 @@
+// The form of a built-in suite: a suite file, plus facts about its loads that rkv cannot derive from their commands.
+
+export interface LoadFacts {
+  /** The load only reads, undoes its writes, or overwrites values with others of the same size. */
+  readonly keepsData?: boolean | undefined;
+  /** The load asks for absent keys that sort between the preloaded ones. */
+  readonly missesKeys?: boolean | undefined;
+  /** The numbers of keys that the load may use: first that of its own generator, then larger ones. */
+  readonly keyCounts?: readonly number[] | undefined;
+}
+
+export interface BuiltInLoad extends LoadFacts {
+  readonly metrics?: readonly string[];
+  readonly [setting: string]: unknown;
+}
+
+export interface BuiltInSuite {
+  readonly loads: Readonly<Record<string, BuiltInLoad>>;
+  readonly [setting: string]: unknown;
+}

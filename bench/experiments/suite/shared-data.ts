@@ -1,0 +1,44 @@
+// Decides which loads can run on one preload. No load may change what a later load of its group measures.
+import { createHash } from 'node:crypto';
+import { groupPlans } from '../../config/client-groups.js';
+import { describeWrites } from '../../run/store-data/written-keys.js';
+import { groupOf, type Metric } from '../../statistics/metric.js';
+import type { PlannedSide } from '../compare/comparison-sides.js';
+import type { WrittenLoad } from './read-suite.js';
+
+/** Returns a value that is equal for loads that can share their data, or undefined if the load needs its own. */
+export function sharedDataOf(
+  { isBuiltIn, keepsData }: WrittenLoad,
+  sides: readonly PlannedSide[],
+  metrics: readonly Metric[] = [],
+): string | undefined {
+  if (metrics.some((metric) => groupOf(metric) === 'store-size')) return undefined;
+  if (!sides.every((side) => hasLastingPreload(side) && (keepsData || onlyReads(side)))) return undefined;
+  const preloads = sides.map(({ plan }) =>
+    groupPlans(plan).map((load) => [
+      load.preload,
+      load.keyPrefix,
+      load.driverOptions,
+      load.valueGeneratorSourceSize,
+      load.randomAlgorithm,
+      load.randomSeed,
+    ]),
+  );
+  // The data of a built-in load is removed by other rules than that of a user's load.
+  return createHash('sha256').update(JSON.stringify({ isBuiltIn, preloads })).digest('hex').slice(0, 16);
+}
+
+function hasLastingPreload({ plan }: PlannedSide): boolean {
+  const loads = groupPlans(plan);
+  return (
+    loads.some(({ preload }) => preload !== undefined) &&
+    [plan, ...loads].every(({ setup, teardown }) => (setup ?? teardown) === undefined) &&
+    loads.every(({ ttlMs }) => !ttlMs)
+  );
+}
+
+function onlyReads({ plan, found: { driver } }: PlannedSide): boolean {
+  return groupPlans(plan).every(
+    (load) => describeWrites({ ...load, preload: undefined }, '', driver) === undefined,
+  );
+}
