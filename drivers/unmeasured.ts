@@ -22,7 +22,7 @@ export function temporaryErrors(...codes: readonly string[]): (code: string) => 
 
 /** Redis has one code for most of these errors, so only their text can tell. */
 const unsupported =
-  /unknown (sub)?(command|operation)|unsupported|not (supported|implemented)|syntax error|wrong number of arguments|NOPERM|CROSSSLOT|http_(405|501)/i;
+  /unknown (sub)?(command|operation)|unsupported|not (supported|implemented)|support (is )?disabled|could not find scripting engine|syntax error|wrong number of arguments|NOPERM|CROSSSLOT|http_(405|501)/i;
 const denied =
   /(permission|access|command) denied|AccessDenied|not authorized|permissions violation|http_403/i;
 

@@ -278,6 +278,8 @@ export interface ScheduleReport {
 export interface ThreadReport {
   /** In slices: the process's CPU time during this load's turns, and the time that this thread spent busy-waiting. */
   sliceCpu?: { processUs: number; waitedUs: number };
+  /** In slices: the input of `sliceRecords`. */
+  slices?: number[];
   /** The fraction of the window in which the thread did work. Busy-waiting does not count as work. */
   busyShare: number;
   loopDelayP99Ms: number;

@@ -30,7 +30,7 @@ export interface ResultsInput {
   isInterrupted: boolean;
   strict: boolean;
   /** Set if the run is too short for the store's counters to match its own. */
-  isBrief?: boolean | undefined;
+  isBrief?: boolean;
   /** The store's description in the report. */
   description: string;
   store: Results['store'];

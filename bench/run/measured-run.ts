@@ -33,7 +33,7 @@ import type { StartedStore } from '../stores/started-store.js';
 import { RunCollector } from './run-collector.js';
 import { deliveriesOf, removeTopics, withOwnTopics } from './run-delivery.js';
 import { RunFaults, type RunFaultsOptions } from './run-faults.js';
-import { noFiles, RunFiles, type RunOutput } from './run-files.js';
+import { RunFiles } from './run-files.js';
 import type { RunProfiler } from './run-profiler.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import type { RunSessions } from './run-sessions.js';
@@ -79,8 +79,6 @@ interface MeasuredRunOptions extends RunOptions {
   store: StartedStore | undefined;
   proxies?: RunFaultsOptions['proxies'];
   storeProbe: StoreProbe;
-  /** Set for a run that gets no folder, and is too short for readings of the machine. */
-  isBrief?: boolean;
   verification: RunVerification | undefined;
   /** The list grows while the run is verified. */
   crashes: RunSessions['crashes'];
@@ -94,7 +92,7 @@ export interface RunOutcome {
 /** The resources that are open during the run, apart from the load threads. */
 interface RunParts {
   versions: Results['versions'];
-  files: RunOutput;
+  files: RunFiles;
   sinks: LiveSinks;
   collector: RunCollector;
   probe: LoadProbe;
@@ -168,7 +166,7 @@ export class MeasuredRun {
     // startup.
     const versions = {
       ...versionFacts(),
-      commit: this.#options.isBrief ? null : sideCommit(plan, this.#options.found.reference),
+      commit: sideCommit(plan, this.#options.found.reference),
     };
     const intervalMs = probeIntervalMs(plan, host);
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
@@ -184,7 +182,7 @@ export class MeasuredRun {
     parts.stallWatch = stallWatch;
     const slow = setTimeout(() => note(`Waiting for the driver ${plan.driver} to open ...`), slowOpenMs);
     if (!(await openInTime(this.#threads, signal).finally(() => clearTimeout(slow)))) return undefined;
-    const files = this.#options.isBrief ? noFiles : await RunFiles.create(plan);
+    const files = await RunFiles.create(plan);
     parts.files = files;
     const sinks = await LiveSinks.open(plan.sinks, { id: files.id, driver: plan.driver }, note, own);
     parts.sinks = sinks;
@@ -225,7 +223,7 @@ export class MeasuredRun {
     const startedAtMs = this.#threads.start();
     this.#verification?.begin(startedMs - performance.now());
     probe.start(startedMs);
-    if (!this.#options.isBrief) machine.start(startedMs);
+    machine.start(startedMs);
     stallWatch?.start(startedMs);
     servers.start(startedMs);
     storeProbe.start(startedMs, (measurements) => files.measurements(measurements));
@@ -312,7 +310,6 @@ export class MeasuredRun {
       plan,
       hash,
       strict: this.#options.strict === true,
-      isBrief: this.#options.isBrief,
       isInterrupted: signal.aborted && collector.endMs < plannedMs(plan),
       description: this.#description,
       store: storeProbe.report(versions.rkv),
@@ -366,8 +363,14 @@ export class MeasuredRun {
 }
 
 /** A sample disturbs the slice in which it is taken, so a run in slices takes only a few. */
-export function probeIntervalMs(plan: BenchPlan, host: LoadHost | undefined): number {
+function probeIntervalMs(plan: BenchPlan, host: LoadHost | undefined): number {
   return host?.sharedBy === undefined ? plan.reportIntervalMs : plan.durationMs;
+}
+
+/** The store's probe follows the wall clock, on which the warm-ups of all loads in slices pass before the measurement. */
+export function probedPlan(plan: BenchPlan, host: LoadHost | undefined): BenchPlan {
+  const warmUpMs = plan.warmUpMs * (host?.sharedBy ?? 1);
+  return { ...plan, warmUpMs, reportIntervalMs: probeIntervalMs(plan, host) };
 }
 
 async function followRing({ cluster, endpoints }: BenchPlan, live: LiveView | undefined) {

@@ -17,7 +17,7 @@ import { startStore } from '../stores/start-store.js';
 import type { StartedStore } from '../stores/started-store.js';
 import { checkRun } from './check-run.js';
 import { drawCharts } from './draw-charts.js';
-import { MeasuredRun, probeIntervalMs, type RunOptions, type RunOutcome } from './measured-run.js';
+import { MeasuredRun, probedPlan, type RunOptions, type RunOutcome } from './measured-run.js';
 import { needsOneInstance } from './one-instance.js';
 import { writeResults } from './run-files.js';
 import { type InstanceThreads, RunSessions } from './run-sessions.js';
@@ -35,18 +35,9 @@ export interface RunInSlices {
   readonly ownThreads?: InstanceThreads | undefined;
   /** Called before the preload, with the store if rkv started it. */
   onStore(store: StartedStore | undefined): void;
-  /** Set if the run is one of many brief ones on a store that outlives it. It writes no files, and the lender checks its plan. */
-  readonly borrowed?: {
-    /** Undefined for a store that was already running. */
-    readonly store: StartedStore | undefined;
-    /** Whether to ask the store for its version, statistics and size, which takes longer than a brief load. */
-    readonly asksStore: boolean;
-    /** Called if the cleanup or the teardown fails, however the run ends. */
-    onLeftovers(problem: string): void;
-  };
 }
 
-interface RunBenchOptions extends RunOptions {
+export interface RunBenchOptions extends RunOptions {
   slices?: RunInSlices | undefined;
   charts: boolean;
   /** Receives the announcement of which keys will be written, before the first write. Defaults to `note`. */
@@ -65,7 +56,7 @@ interface RunBenchOptions extends RunOptions {
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, slices, profiler } = options;
   checkOwnNetwork(plan);
-  const hash = slices?.borrowed === undefined ? await checkRun(options) : '';
+  const hash = await checkRun(options);
   // Start the first load thread now, so that it loads its code while the store is being prepared.
   const hasWorkers = plan.agents === undefined && !('object' in found.reference);
   const endSpare = hasWorkers && slices === undefined ? startSpareWorker() : undefined;
@@ -116,17 +107,19 @@ async function runOnStore(
   { kept, ...place }: RunPlace,
 ): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, slices, profiler, onWrites = ({ line }) => note(line) } = options;
-  const isBrief = slices?.borrowed !== undefined;
   const sessions = new RunSessions(kept ?? slices?.ownThreads);
   slices?.onStore(place.store);
-  const storeProbe = probeOf(options, place.store);
+  const storeProbe = new StoreProbe({
+    plan: probedPlan(plan, slices?.host),
+    driver: found.reference,
+    started: place.store,
+  });
   await storeProbe.measureFresh();
   const unmeasured = { plan, driver: found.reference, host: sessions.on(place.host), signal, note };
   const verification = plan.verify && new RunVerification(plan.verify);
   const data = new RunData({
     ...unmeasured,
     found,
-    isBrief,
     onWrites,
     pause: options.pause,
     preloadOf: verification && ((load, part) => verification.preloadOptions(load, part)),
@@ -143,7 +136,7 @@ async function runOnStore(
     await profiler?.start(plan, place.store);
     const host = sessions.on(slices?.host ?? place.host);
     const { crashes } = sessions;
-    return measure({ ...options, ...place, host, crashes, storeProbe, isBrief, verification }).finally(() =>
+    return measure({ ...options, ...place, host, crashes, storeProbe, verification }).finally(() =>
       kept?.close(),
     );
   });
@@ -156,28 +149,13 @@ async function storeOf({
   warn = note,
   watch,
   profiler,
-  slices,
 }: RunBenchOptions): Promise<StartedStore | undefined> {
-  const borrowed = slices?.borrowed?.store;
-  if (borrowed !== undefined) return { ...borrowed, stop: async () => {} };
   const mayGetFaults = watch !== undefined;
   const nodeOption = await profiler?.open(plan);
   return startStore({ plan, signal, note, warn, mayGetFaults, nodeOption }).catch((error: unknown) => {
     // Ctrl-C cancels the start.
     if (!signal.aborted) throw error;
     return undefined;
-  });
-}
-
-function probeOf({ plan, found, slices }: RunBenchOptions, store: StartedStore | undefined): StoreProbe {
-  // The probe follows the wall clock, on which the warm-ups of all loads pass before the measurement.
-  const warmUpMs = plan.warmUpMs * (slices?.host.sharedBy ?? 1);
-  const probed = { ...plan, warmUpMs, reportIntervalMs: probeIntervalMs(plan, slices?.host) };
-  return new StoreProbe({
-    plan: probed,
-    driver: found.reference,
-    started: store,
-    asksStore: slices?.borrowed?.asksStore,
   });
 }
 
@@ -213,7 +191,7 @@ async function measure(
 /** Calls `run`, and then cleans up the store even if it failed. */
 async function withStoreData(
   data: RunData,
-  { note, slices }: RunBenchOptions,
+  { note }: RunBenchOptions,
   run: () => Promise<RunOutcome | undefined>,
 ): Promise<RunOutcome | undefined> {
   let outcome: RunOutcome | undefined;
@@ -221,13 +199,11 @@ async function withStoreData(
     outcome = await run();
   } finally {
     const restored = await data.restore();
-    const problem = restored.cleanUp?.problem ?? restored.teardownProblem;
-    if (problem !== undefined) slices?.borrowed?.onLeftovers(problem);
     // No report will be printed, so print the cleanup's result here.
     if (outcome === undefined) storeDataLines(restored).forEach(note);
     else if (Object.keys(restored).length > 0) {
       Object.assign(outcome.results, restored);
-      if (slices?.borrowed === undefined) await writeResults(outcome.folder, outcome.results);
+      await writeResults(outcome.folder, outcome.results);
     }
   }
   return outcome;

@@ -6,18 +6,19 @@ import { type Check, conclude } from '../../../results/checks.js';
 import { counted } from '../../../results/format.js';
 import { plannedMs } from '../../load/load-plan.js';
 import { metricValue } from '../../statistics/index.js';
-import { compareInSlices } from '../paired/compare-in-slices.js';
-import type { Series } from '../series/series.js';
 import type { CompareSettings } from '../compare/compare-line.js';
-import { compareSides, ratioMetrics, tooFewText } from '../compare/compare-sides.js';
-import type { Comparison, Side } from '../compare/comparison.js';
-import type { Gate } from '../compare/comparison-gate.js';
+import { compareSides } from '../compare/compare-sides.js';
+import type { Comparison } from '../compare/comparison.js';
 import { ownFolders, type PlannedSide } from '../compare/comparison-sides.js';
 import { noiseText } from '../compare/comparison-text.js';
-import { measureSides } from './measure-sides.js';
+import { ratioMetrics } from '../compare/estimate.js';
+import { tooFewText } from '../compare/estimate-runs.js';
 import { noiseFloor } from '../compare/noise-floor.js';
-import { type ComparisonPlan, wholeRunDefaults } from './plan-comparison.js';
 import { runsNeeded } from '../compare/test-difference.js';
+import { compareInSlices } from '../paired/compare-in-slices.js';
+import type { Series } from '../series/series.js';
+import { measureSides } from './measure-sides.js';
+import { type ComparisonPlan, wholeRunDefaults } from './plan-comparison.js';
 
 /** A pair is cut off only well after --max-time, and a very short limit still allows a first pair. */
 const cutOff = { factor: 1.05, msMin: 30_000 };
@@ -91,37 +92,11 @@ async function inWholeRuns(series: Series, plan: ComparisonPlan): Promise<Compar
   const gate = gateOf((metric) =>
     sides.every(({ runs }) => runs.every((run) => Number(metricValue(run, metric)) > 0)),
   );
+  const rules = { ...settings, metrics: gate.gated, reported: gate.reported };
   return {
-    ...judgeRuns(sides, gate, { ...settings, interrupted: series.isInterrupted }),
+    ...compareSides(sides, { ...rules, design: 'pairs', interrupted: series.isInterrupted }),
     noise,
     wholeRunsReason: reason,
-  };
-}
-
-function judgeRuns(
-  sides: readonly Side[],
-  gate: Gate,
-  rules: CompareSettings & { interrupted: boolean },
-): Comparison {
-  const comparison = compareSides(sides, { ...rules, metrics: gate.gated, design: 'pairs' });
-  if (gate.reported.length === 0) return comparison;
-  const reported = compareSides(sides, {
-    ...rules,
-    metrics: gate.reported,
-    judgedElsewhere: gate.gated,
-    design: 'pairs',
-  });
-  return {
-    ...comparison,
-    sides: comparison.sides.map((side, index) => {
-      const rows = reported.sides[index]!.metrics.filter(({ metric }) =>
-        gate.reported.some(({ name }) => name === metric),
-      );
-      return {
-        ...side,
-        metrics: [...side.metrics, ...rows.map((row) => ({ ...row, isGated: false as const }))],
-      };
-    }),
   };
 }
 

@@ -29,7 +29,7 @@ function answerOf({ baseline, sides, tolerance, conclusion }: Comparison): strin
   const rows = sides.flatMap(({ label, metrics }) =>
     metrics
       .filter(({ metric, isGated }) => isGated !== false && !metric.endsWith('errors'))
-      .map((row) => ({ ...row, label })),
+      .map((row) => ({ ...row, ...row.undisturbed, label })),
   );
   const margin = percent(tolerance ?? defaultMargin);
   if (rows.length === 0) return undefined;
@@ -42,7 +42,7 @@ function answerOf({ baseline, sides, tolerance, conclusion }: Comparison): strin
     if (sides.length > 1) return `no side is more than ${margin} worse than ${baseline.label}${except}`;
     const changes = rows.map(
       (row) =>
-        `${metricName(row.metric)} ${formatChange(row.effect)} (${formatChangeInterval(row.interval)})`,
+        `${metricName(row.metric)} ${formatChange(row.effect)} (${formatChangeInterval(row.interval)}${delaysText(row)})`,
     );
     return `${sides[0]!.label} is at most ${margin} worse than ${baseline.label}: ${changes.join(', ')}${except}`;
   }
@@ -68,7 +68,11 @@ function effectText(row: Row, baseline: string): string {
   const { low, high } = interval;
   let range = `${worded(low)} to ${worded(high)}`;
   if (low > 0 || high < 0) range = (low > 0 ? [low, high] : [high, low]).map(size).join(' to ');
-  return `${label} has ${worded(effect)} ${metricName(row.metric)} than ${baseline}${Number.isFinite(low + high) ? ` (${range})` : ''}`;
+  return `${label} has ${worded(effect)} ${metricName(row.metric)} than ${baseline}${Number.isFinite(low + high) ? ` (${range}${delaysText(row)})` : ''}`;
+}
+
+function delaysText({ undisturbed }: Row): string {
+  return undisturbed === undefined ? '' : ", without the machine's delays";
 }
 
 function outlookText(open: readonly Row[], seconds: number, margin: string): string {

@@ -51,6 +51,11 @@ export interface MetricComparison {
   readonly isGated?: false;
   /** In slices: the effect in long slices, against which the effect in short ones is checked. */
   readonly longEffect?: number | undefined;
+  /**
+   * In slices: the change of throughput without the time that the machine took from the sides, if that was material. The
+   * outcome then follows from it. All other numbers are as measured.
+   */
+  readonly undisturbed?: { readonly effect: number; readonly interval: Interval } | undefined;
   /** In slices: set if the time ran out. Each number is null if it is unknown. */
   readonly undecided?: {
     /** The smallest tolerance that this measurement would have passed. */

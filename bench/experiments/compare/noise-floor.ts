@@ -1,8 +1,8 @@
 // Estimates run-to-run noise, and the smallest difference that a planned comparison can detect.
 import type { Results } from '../../../results/schema.js';
 import { type Metric, mean, studentQuantile } from '../../statistics/index.js';
-import { logarithmOf } from './compare-ratios.js';
 import type { NoiseFloor } from './comparison.js';
+import { logarithmOf } from './estimate.js';
 
 /** The probability of detecting a difference of `NoiseFloor.visible`. */
 const power = 0.8;

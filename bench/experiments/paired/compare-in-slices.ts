@@ -4,12 +4,13 @@ import { unusableReason } from '../../judge/evidence.js';
 import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { formatMetric, type Metric } from '../../statistics/index.js';
 import { pairsMin } from '../../statistics/paired/decide-effect.js';
-import { outrightChecks } from '../compare/compare-sides.js';
 import type { Comparison } from '../compare/comparison.js';
 import type { Gate } from '../compare/comparison-gate.js';
+import { outrightChecks } from '../compare/judge-side.js';
 import type { Series, SeriesRun } from '../series/series.js';
 import { type PairedEffect, sliceValue } from './estimate-effect.js';
 import { biasText, effectsOf, judgeSlices, type SliceRules, sidesIn } from './judge-slices.js';
+import { MachineDelays } from './machine-delays.js';
 import { measurePair, type Pair } from './measure-pair.js';
 
 interface SliceRequest extends Omit<SliceRules, keyof Gate> {
@@ -40,6 +41,7 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
   const labels = sides.map(({ label }) => label);
   const startedMs = performance.now();
   const shared = new SharedThreads();
+  const delays = new MachineDelays();
   const pairs: Pair[] = [];
   const rules = (): SliceRules => ({
     ...request,
@@ -49,7 +51,15 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
   let next: NextStep = { kind: 'measure', hasLongSlice: false };
   try {
     while (next.kind === 'measure') {
-      const pair = await measurePair({ series, sides, shared, isForced, index: pairs.length, ...next });
+      const pair = await measurePair({
+        series,
+        sides,
+        shared,
+        delays,
+        isForced,
+        index: pairs.length,
+        ...next,
+      });
       if (pair.kind !== 'measured') {
         next = pair;
         break;
@@ -68,6 +78,7 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
         next = { kind: 'stop' };
     }
   } finally {
+    delays.stop();
     await shared.close();
   }
   const seconds = (performance.now() - startedMs) / 1000;

@@ -9,17 +9,21 @@ import {
   pairedSamples,
   type SlicedValue,
 } from '../../statistics/paired/deferred-work.js';
+import type { MetricComparison, OwnCost } from '../compare/comparison.js';
+import { resolutionOf } from '../compare/estimate.js';
 import { type Margins, marginsOf, ownCostOf } from '../compare/own-cost.js';
 import type { Pair } from './measure-pair.js';
 import type { SlicedRun } from './sliced-side.js';
+import type { Undisturbed } from './undisturbed-rate.js';
 
 export interface EffectRequest {
   readonly metric: Metric;
-  /** Indexes of sides. */
-  readonly baseline: number;
+  /** The index of the side. The baseline is the first. */
   readonly side: number;
   readonly confidence: number;
   readonly tolerance: number | undefined;
+  /** Set if CPU time is gated too, and shows the work. Throughput is then only there to catch a side that waits. */
+  readonly cpuDecides: boolean;
 }
 
 export interface PairedEffect extends EffectRequest {
@@ -29,6 +33,9 @@ export interface PairedEffect extends EffectRequest {
   /** The interval of b / a - 1, and its p-value. Both stay valid if they are computed after every pair. */
   readonly interval: Interval;
   readonly pValue: number;
+  /** Set if the machine's delays were material. `samples` and `decision` then leave them out. */
+  readonly undisturbed: MetricComparison['undisturbed'];
+  readonly cost: OwnCost | undefined;
   readonly margins: Margins;
   readonly samples: PairedSamples;
   readonly rules: DecisionRules;
@@ -37,60 +44,104 @@ export interface PairedEffect extends EffectRequest {
   readonly longEffect: number | undefined;
 }
 
+/** Throughput is judged as it was measured, unless the machine took more than this share of some run's time. */
+const lostShareMin = 0.02;
+
 /** Returns undefined if no pair has a positive value for both sides. */
 export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): PairedEffect | undefined {
   const { metric, confidence, tolerance } = request;
-  const sign = isHigherBetter(metric) ? -1 : 1;
+  const sign = signOf(metric);
   const known = pairs
-    .map(({ runs }) => [runs[request.baseline]!, runs[request.side]!] as const)
+    .map(({ runs }) => [runs[0]!, runs[request.side]!] as const)
     .filter((both) => both.every((run) => sliceValue(run, metric) > 0));
   if (known.length === 0) return undefined;
   const [a, b] = ([0, 1] as const).map((at) =>
     Math.exp(mean(known.map((both) => Math.log(sliceValue(both[at], metric))))),
   ) as [number, number];
-  const sliced = (run: SlicedRun): SlicedValue => ({
-    short: sliceValue(run, metric),
-    long: valueIn(run.long, metric),
-    outsideShare: run.outsideShare,
-  });
-  const paired = pairedSamples(
-    known.map(([base, side]) => [sliced(base), sliced(side)]),
+  const isDisturbed =
+    request.cpuDecides &&
+    metric.name === 'rate' &&
+    known.flat().some(({ undisturbed }) => (undisturbed?.short.lostShare ?? 0) > lostShareMin);
+  const measured = pairedSamples(
+    known.map((both) => valuesOf(both, metric, false)),
     sign,
   );
-  const long = known.map(
-    ([base, own]) => sign * Math.log(valueIn(own.long, metric) / valueIn(base.long, metric)),
-  );
+  const judged = isDisturbed
+    ? pairedSamples(
+        known.map((both) => valuesOf(both, metric, true)),
+        sign,
+      )
+    : measured;
   // Deferred work can only hide from a metric of speed. CPU time is counted between the slices too.
   const isSpeed = metric.statistic === 'rate' || isLatency(metric.statistic);
   const cost = ownCostOf(([0, 1] as const).map((at) => known.map((both) => both[at].results)));
   const margins = marginsOf(metric, tolerance, cost);
-  const limit = (share: number): number => sign * Math.log(Math.max(Number.MIN_VALUE, 1 + sign * share));
-  const rules = {
-    failsAbove: limit(margins.failsAbove),
-    passesUpTo: limit(margins.passesUpTo),
-    confidence,
-    // Percentiles are recorded in steps of 1 µs or 0.1%, whichever is larger.
-    resolution: metric.statistic.startsWith('p') ? Math.max(0.001, 0.001 / a) : 0,
-  };
-  const samples = isSpeed ? paired : { regressions: paired.regressions };
+  const rules = { ...limitsOf(metric, margins), confidence, resolution: resolutionOf(metric, a) };
+  const samples = isSpeed ? judged : { regressions: judged.regressions };
   const decision = decideEffect(samples, rules);
-  const [low, high] = [decision.interval.low, decision.interval.high]
-    .map((end) => (Number.isFinite(end) ? Math.expm1(sign * end) : sign * end))
-    .sort((one, other) => one - other) as [number, number];
-  const longs = long.filter(Number.isFinite);
-  const longEffect = isSpeed && longs.length > 0 ? Math.expm1(sign * mean(longs)) : undefined;
+  const plain = isDisturbed ? decideEffect({ regressions: measured.regressions }, rules) : decision;
+  const longs = known
+    .map(([base, side]) => Math.log(valueIn(side.long, metric) / valueIn(base.long, metric)))
+    .filter(Number.isFinite);
   return {
     ...request,
     a,
     b,
-    interval: { low, high },
-    pValue: sequenceP(decision.summary),
+    interval: changeOf(metric, plain).interval,
+    pValue: sequenceP(plain.summary),
+    undisturbed: isDisturbed ? changeOf(metric, decision) : undefined,
+    cost,
     margins,
     samples,
     rules,
     decision,
-    longEffect,
+    longEffect: isSpeed && longs.length > 0 ? Math.expm1(mean(longs)) : undefined,
   };
+}
+
+/** A regression is the logarithm of the side's value over the baseline's, multiplied by this. */
+export function signOf(metric: Metric): number {
+  return isHigherBetter(metric) ? -1 : 1;
+}
+
+/** Converts relative margins to limits for regressions. */
+export function limitsOf(metric: Metric, margins: Margins): Pick<DecisionRules, 'failsAbove' | 'passesUpTo'> {
+  const sign = signOf(metric);
+  const limit = (share: number): number => sign * Math.log(Math.max(Number.MIN_VALUE, 1 + sign * share));
+  return { failsAbove: limit(margins.failsAbove), passesUpTo: limit(margins.passesUpTo) };
+}
+
+/** Converts the mean regression and its interval back to a relative change. */
+export function changeOf(
+  metric: Metric,
+  { summary, interval }: Decision,
+): { effect: number; interval: Interval } {
+  const sign = signOf(metric);
+  const [low, high] = [interval.low, interval.high]
+    .map((end) => (Number.isFinite(end) ? Math.expm1(sign * end) : sign * end))
+    .sort((one, other) => one - other) as [number, number];
+  return { effect: Math.expm1(sign * summary.mean), interval: { low, high } };
+}
+
+/** Returns the values of a baseline and a side in one pair. Only throughput can be `undisturbed`. */
+export function valuesOf(
+  both: readonly [SlicedRun, SlicedRun],
+  metric: Metric,
+  isUndisturbed: boolean,
+): [SlicedValue, SlicedValue] {
+  const has = (length: 'short' | 'long'): boolean =>
+    isUndisturbed && both.every(({ undisturbed }) => undisturbed?.[length] !== undefined);
+  const valuesIn = (run: SlicedRun): SlicedValue => ({
+    short: has('short') ? successful(run.short, run.undisturbed!.short) : sliceValue(run, metric),
+    long: has('long') ? successful(run.long, run.undisturbed!.long!) : valueIn(run.long, metric),
+    outsideShare: run.outsideShare,
+  });
+  return [valuesIn(both[0]), valuesIn(both[1])];
+}
+
+function successful(results: Results | undefined, { opsPerSecond }: Undisturbed): number {
+  const { ok = 0, failed = 0 } = results?.total ?? {};
+  return (opsPerSecond * ok) / (ok + failed);
 }
 
 /** Returns a metric in the run's short slices, or in the whole run if only that has it, or else NaN. */

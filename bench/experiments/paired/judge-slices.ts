@@ -1,26 +1,15 @@
-// Derives a comparison from pairs measured in slices, without side effects. Errors and unusable runs are judged
-// by the code for whole runs, and flaws by the same rule, so only the intervals differ.
-import { ExitCode } from '../../../platform/exit-codes.js';
-import { type Check, conclude } from '../../../results/checks.js';
-import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+// Derives a comparison from pairs measured in slices, without side effects. It only supplies the judge's estimates.
+import { formatChange } from '../../../results/findings.js';
 import { counted, percent } from '../../../results/format.js';
-import { type ComparisonClaim, comparisonBlocker, unusableReason } from '../../judge/evidence.js';
 import { isHigherBetter, type Metric } from '../../statistics/index.js';
 import { pairsMin, pairsToDecide } from '../../statistics/paired/decide-effect.js';
-import { missingValue } from '../compare/compare-ratios.js';
-import { compareSides, failedLabels, ratioMetrics, shortfallOf } from '../compare/compare-sides.js';
-import {
-  type Comparison,
-  defaultMargin,
-  type Finding,
-  type MetricComparison,
-  type Side,
-} from '../compare/comparison.js';
+import { compareSides } from '../compare/compare-sides.js';
+import type { Comparison, Finding, MetricComparison, Side } from '../compare/comparison.js';
 import type { Gate } from '../compare/comparison-gate.js';
-import { ungatedChecks } from '../compare/ungated-checks.js';
-import { estimateEffect, type PairedEffect } from './estimate-effect.js';
+import { type Estimate, ratioMetrics } from '../compare/estimate.js';
+import { changeOf, estimateEffect, type PairedEffect } from './estimate-effect.js';
 import type { Pair } from './measure-pair.js';
-import { spinDoubt } from './spinning-store.js';
+import { cpuDecides, spinDoubt } from './spinning-store.js';
 
 export interface SliceRules extends Gate {
   readonly confidence: number;
@@ -45,62 +34,29 @@ export function effectsOf(
   // A pass needs every check to pass, so only failures add up. Each takes one end of a two-sided interval.
   const ends = Math.max(2, ratioMetrics(rules.gated).length * others.length);
   const confidence = 1 - (2 * (1 - rules.confidence)) / ends;
+  const request = { confidence, tolerance: rules.tolerance, cpuDecides: cpuDecides(pairs, rules.gated) };
   return others.flatMap((side) =>
-    ratioMetrics(metrics).flatMap(
-      (metric) =>
-        estimateEffect(pairs, { metric, baseline: 0, side, confidence, tolerance: rules.tolerance }) ?? [],
-    ),
+    ratioMetrics(metrics).flatMap((metric) => estimateEffect(pairs, { ...request, metric, side }) ?? []),
   );
 }
 
 export function judgeSlices(measured: MeasuredSlices, rules: SliceRules): Comparison {
   const { pairs, interrupted } = measured;
-  const sides = sidesIn(measured);
-  const errors = rules.gated.filter(({ statistic }) => statistic === 'errors');
-  const rest = compareSides(sides, {
+  const effects = effectsOf(pairs, [...rules.gated, ...rules.reported], rules);
+  const comparison = compareSides(sidesIn(measured), {
     ...rules,
-    metrics: errors,
-    judgedElsewhere: rules.gated,
+    metrics: rules.gated,
     design: 'pairs',
     interrupted,
+    estimatorOf: (side) => (metrics) =>
+      effects
+        .filter((effect) => effect.side === side && metrics.includes(effect.metric))
+        .map((effect) => ({
+          ...estimateOf(effect, measured, rules.gated),
+          undecided: outlookOf(effect, measured),
+        })),
   });
-  const effects = effectsOf(pairs, [...rules.gated, ...rules.reported], rules);
-  const rows = rest.sides.map((_, index) =>
-    effects
-      .filter(({ side }) => side === index + 1)
-      .map((effect) => ({
-        ...rowOf(effect, [sides[0]!, sides[index + 1]!], measured, rules.gated),
-        ...(!rules.gated.includes(effect.metric) && { isGated: false as const }),
-      })),
-  );
-  const checks = rows.flatMap((own, index) =>
-    ratioMetrics(rules.gated).map((metric): Check => {
-      const side = sides[index + 1]!;
-      const row = own.find((one) => one.metric === metric.name);
-      return {
-        kind: 'comparison',
-        name: `${metric.name} of ${side.label}`,
-        outcome: row?.outcome ?? 'inconclusive',
-        reason: row?.reason ?? missingValue(sides[0]!, side, metric) ?? 'no operation was measured',
-        required: true,
-        ...(row?.isExcused && { exitCode: ExitCode.inconclusive }),
-      };
-    }),
-  );
-  const compared = rest.sides.map((side, index) => ({
-    ...side,
-    runsNeeded: null,
-    metrics: [...rows[index]!, ...side.metrics],
-  }));
-  const ungated = ungatedChecks(sides, { ...rules, design: 'pairs', failed: failedLabels(compared) });
-  return {
-    ...rest,
-    ...(pairs.length > 0 && { slices: factsOf(measured) }),
-    sides: compared,
-    conclusion: conclude([...rest.conclusion.checks, ...checks, ...ungated], {
-      allowInconclusive: !rules.strict,
-    }),
-  };
+  return pairs.length > 0 ? { ...comparison, slices: factsOf(measured) } : comparison;
 }
 
 export function sidesIn({ labels, pairs }: Pick<MeasuredSlices, 'labels' | 'pairs'>): Side[] {
@@ -121,56 +77,36 @@ function factsOf({ pairs, seconds }: MeasuredSlices): NonNullable<Comparison['sl
   };
 }
 
-function rowOf(
+/** Puts an effect into the form that the judge takes. */
+export function estimateOf(
   found: PairedEffect,
-  [base, side]: readonly [Side, Side],
-  measured: MeasuredSlices,
+  { labels, pairs }: Pick<MeasuredSlices, 'labels' | 'pairs'>,
   gated: readonly Metric[],
-): MetricComparison {
-  const { metric, a, b, interval, pValue, decision, tolerance, longEffect } = found;
-  const blocker = (is: ComparisonClaim['is'], allowed: number): string | undefined =>
-    comparisonBlocker(base.runs, side.runs, {
-      metric,
-      is,
-      sizes: { baseline: a, candidate: b, tolerance: allowed },
-    });
-  const unusable = shortfallOf(base, side, gated) ?? unusableReason(side.runs) ?? unusableReason(base.runs);
-  const seen = findingOf(found);
-  const finding = seen === 'better' && (unusable ?? blocker('better', 0)) !== undefined ? 'unknown' : seen;
-  const bound = finding === 'no difference seen' ? Math.max(-interval.low, interval.high) : null;
+): Estimate {
+  const { metric, a, b, interval, pValue, undisturbed, decision, margins, longEffect } = found;
+  const finding = findingOf(found);
+  const { low, high } = (undisturbed ?? found).interval;
+  const bound = finding === 'no difference seen' ? Math.max(-low, high) : null;
   const effect = b / a - 1;
-  const row = { metric: metric.name, a, b, effect, interval, pValue, finding, bound, longEffect };
-  const change = `${formatChange(effect)} (${formatChangeInterval(interval) ?? 'no interval'})`;
-  const margin = percent(found.margins.passesUpTo);
-  if (decision.state === 'failed') {
-    const reason = `worse, ${change}${tolerance === undefined ? '' : `, beyond the tolerance of ${percent(found.margins.failsAbove)}`}`;
-    const excuse = blocker('worse', tolerance ?? 0);
-    if (excuse === undefined) return { ...row, outcome: 'failed', reason };
-    return { ...row, outcome: 'inconclusive', reason: `${reason}, but ${excuse}`, isExcused: true };
-  }
-  const flaw =
-    unusable ??
-    biasText(found, [base.label, side.label]) ??
-    spinDoubt(measured.pairs, gated) ??
-    blocker('no worse', tolerance ?? defaultMargin);
-  if (flaw !== undefined) return { ...row, outcome: 'inconclusive', reason: flaw };
-  if (decision.state === 'passed')
-    return { ...row, outcome: 'passed', reason: `${change} rules out a regression above ${margin}` };
-  const reason = `${change} does not rule out a regression above ${margin}`;
-  return { ...row, outcome: 'inconclusive', reason, undecided: outlookOf(found, measured) };
+  return {
+    metric,
+    row: { a, b, effect, interval, pValue, finding, bound, longEffect, ...(undisturbed && { undisturbed }) },
+    margins,
+    state: decision.state === 'failed' || decision.state === 'passed' ? decision.state : 'open',
+    doubt: { ofMethod: biasText(found, [labels[0]!, labels[found.side]!]) ?? spinDoubt(pairs, gated) },
+  };
 }
 
-function findingOf({ metric, interval: { low, high }, decision }: PairedEffect): Finding {
+function findingOf({ metric, interval, undisturbed, decision }: PairedEffect): Finding {
+  const { low, high } = undisturbed?.interval ?? interval;
   if (decision.summary.count < pairsMin || 'bias' in decision || !Number.isFinite(low + high))
     return 'unknown';
   if (low <= 0 && high >= 0) return 'no difference seen';
   return low > 0 === isHigherBetter(metric) ? 'better' : 'worse';
 }
 
-function outlookOf(
-  { metric, decision, rules, interval, margins }: PairedEffect,
-  { pairs, seconds }: MeasuredSlices,
-) {
+function outlookOf({ metric, decision, rules, margins }: PairedEffect, { pairs, seconds }: MeasuredSlices) {
+  const { interval } = changeOf(metric, decision);
   const hasEnough = decision.summary.count >= pairsMin;
   const needed = hasEnough ? pairsToDecide(decision.summary, rules) : pairsMin;
   const ruledOut = (isHigherBetter(metric) ? -interval.low : interval.high) / margins.storeShare;

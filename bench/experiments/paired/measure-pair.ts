@@ -10,9 +10,10 @@ import { formatMetric } from '../../statistics/index.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
 import type { Pinning } from '../../stores/pin-cores.js';
 import type { Series, SeriesRun } from '../series/series.js';
+import type { MachineDelays } from './machine-delays.js';
 import { allCpus, inProcessPinning, pinStores } from './pin-pair.js';
 import { needsOwnThreads, sameServerReason } from './slice-obstacle.js';
-import { type SlicedRun, SlicedSide } from './sliced-side.js';
+import { type Edge, type SlicedRun, SlicedSide } from './sliced-side.js';
 import {
   briefSliceMs,
   chooseSliceMs,
@@ -21,6 +22,7 @@ import {
   sliceMsMin,
   watchedGroups,
 } from './timetable.js';
+import { type Undisturbed, undisturbedRates } from './undisturbed-rate.js';
 
 export interface PairOptions {
   readonly series: Pick<Series, 'run' | 'signal'>;
@@ -37,6 +39,10 @@ export interface PairOptions {
   readonly ownThreads?: readonly SharedThreads[] | undefined;
   readonly skipsPinning?: boolean;
   readonly hasBriefSlices?: boolean;
+  /** Set if the stores are known to fit in memory together, and may preload at the same time. */
+  readonly startsTogether?: boolean;
+  /** With it, the runs also get their throughput without the machine's delays. */
+  readonly delays?: MachineDelays;
 }
 
 export interface Pair {
@@ -67,7 +73,7 @@ export async function measurePair(options: PairOptions): Promise<PairOutcome> {
     await pair.settled();
   }
   if (sliced.kind === 'unsuitable') return sliced;
-  const runs = await pair.runs();
+  const runs = await pair.runs(sliced.kind === 'measured');
   if (sliced.kind === 'interrupted' || runs === undefined) return { kind: 'interrupted' };
   if (runs.some(({ results }) => results.run.end === 'all-workers-stopped'))
     return { kind: 'unsuitable', reason: 'the keys run out before the duration ends' };
@@ -90,6 +96,8 @@ class RunningPair {
   readonly #cancel = new AbortController();
   readonly #random: Xoshiro128;
   readonly #longFromMs: number;
+  /** The CPU time outside rkv at each edge. */
+  readonly #outsideUs = { from: 0, short: 0, all: 0 };
   #pinning: Pinning | undefined;
 
   constructor(options: PairOptions) {
@@ -117,17 +125,11 @@ class RunningPair {
   /** A run that ends early counts as an interruption here, and `runs` then has its error. */
   async measure(): Promise<Alternation> {
     const sides = this.#sides;
-    // The stores start one after the other, so that their preloads do not compete.
-    for (const turn of sides.keys()) {
-      const neededBytes = memoryFactor * Math.max(...sides.map((side) => side.startedBytes));
-      if (neededBytes > availableBytes())
-        return { kind: 'unsuitable', reason: 'the stores do not fit in memory together' };
-      const index = (turn + this.#options.index) % sides.length;
-      if (!(await this.#unlessEnded(this.#start(index))) || sides[index]!.load.hasEnded)
-        return turn === 0 ? { kind: 'interrupted' } : this.#afterFailedStart();
-    }
+    const unstarted = await (this.#options.startsTogether ? this.#startTogether() : this.#startInTurn());
+    if (unstarted !== undefined) return unstarted;
     const pids = sides.flatMap((side) => side.pids);
     if (new Set(pids).size < pids.length) return { kind: 'unsuitable', reason: sameServerReason };
+    if (this.#options.delays !== undefined) this.#options.delays.storePids = pids;
     if (!(await this.#unlessEnded(Promise.all(sides.map(({ load }) => load.begin())))))
       return { kind: 'interrupted' };
     return this.#options.hasBriefSlices ? this.#alternateBriefly() : this.#alternate();
@@ -146,10 +148,50 @@ class RunningPair {
   }
 
   /** Resolves with undefined unless every side has a complete run. */
-  async runs(): Promise<SlicedRun[] | undefined> {
+  async runs(isComplete: boolean): Promise<SlicedRun[] | undefined> {
     const outcomes = await Promise.all(this.#sides.map((side) => this.#outcomes.get(side)));
-    if (outcomes.includes(undefined)) return undefined;
-    return this.#sides.map((side, index) => side.conclude(outcomes[index]!));
+    if (!isComplete || outcomes.includes(undefined)) return undefined;
+    const [short, long] = [this.#undisturbed('short'), this.#undisturbed('long')];
+    return this.#sides.map((side, at) =>
+      side.conclude(outcomes[at]!, short[at] && { short: short[at], long: long[at] }),
+    );
+  }
+
+  #undisturbed(length: 'short' | 'long'): (Undisturbed | undefined)[] {
+    const { from, short, all } = this.#outsideUs;
+    const phases = this.#sides.map((side) => side.phaseOf(length));
+    const machine = this.#options.delays?.phaseOf({
+      outsideUs: length === 'short' ? short - from : all - short,
+      storesUs: phases.reduce((sum, { storeCpuUs }) => sum + storeCpuUs, 0),
+    });
+    return machine === undefined ? [] : undisturbedRates(phases, machine);
+  }
+
+  #mark(edge: Edge): void {
+    for (const side of this.#sides) side.mark(edge);
+    this.#outsideUs[edge] = this.#options.delays?.readOutsideUs() ?? 0;
+  }
+
+  /** The stores start one after the other, so that their preloads do not compete. */
+  async #startInTurn(): Promise<NoPair | undefined> {
+    const sides = this.#sides;
+    for (const [turn, index] of this.#startOrder().entries()) {
+      const neededBytes = memoryFactor * Math.max(...sides.map((side) => side.startedBytes));
+      if (neededBytes > availableBytes())
+        return { kind: 'unsuitable', reason: 'the stores do not fit in memory together' };
+      if (!(await this.#unlessEnded(this.#start(index))) || sides[index]!.load.hasEnded)
+        return turn === 0 ? { kind: 'interrupted' } : this.#afterFailedStart();
+    }
+    return undefined;
+  }
+
+  async #startTogether(): Promise<NoPair | undefined> {
+    const areOpen = await this.#unlessEnded(Promise.all(this.#startOrder().map((at) => this.#start(at))));
+    return areOpen && !this.#sides.some(({ load }) => load.hasEnded) ? undefined : { kind: 'interrupted' };
+  }
+
+  #startOrder(): number[] {
+    return this.#sides.map((_, turn) => (turn + this.#options.index) % this.#sides.length);
   }
 
   /** A custom driver may hold a lock or a port that a second instance cannot have. Whole runs report any other error. */
@@ -187,7 +229,7 @@ class RunningPair {
   async #alternate(): Promise<Alternation> {
     const sides = this.#sides;
     const { warmUpMs, reportIntervalMs } = this.#planned[0]!.plan;
-    for (const side of sides) side.mark('from');
+    this.#mark('from');
     await SlicedLoad.run(this.#rounds(sliceEnds(0, warmUpMs, sliceMsMin)).flat());
     const latencyMs = Math.max(...sides.map((side) => side.latencyMs));
     // One slow warm-up in a later pair is no reason to give up the pairs so far.
@@ -199,7 +241,7 @@ class RunningPair {
         reason: `a latency of ${formatMetric(latencyMs, 'p50')} is too high for slices of this --duration`,
       };
     if (!this.#options.skipsPinning) this.#pin();
-    for (const side of sides) side.mark('from');
+    this.#mark('from');
     for (const rounds of watchedGroups(
       this.#rounds(sliceEnds(warmUpMs, this.#longFromMs, sliceMs)),
       sliceMs,
@@ -219,18 +261,17 @@ class RunningPair {
     for (const round of warmUp.slice(-2)) await this.#runWatched(round, warmUpMs / warmUp.length);
     const sliceMs = briefSliceMs(Math.max(...sides.map((side) => side.latencyMs)));
     const turns = this.#rounds(sliceEnds(warmUpMs, this.#longFromMs, sliceMs)).flat();
-    for (const side of sides) side.mark('from');
+    this.#mark('from');
     await SlicedLoad.run(turns);
     return this.#finish(sliceMs);
   }
 
   /** Runs the long slices, if there are any. */
   async #finish(sliceMs: number): Promise<Alternation> {
-    const sides = this.#sides;
     const { warmUpMs, durationMs } = this.#planned[0]!.plan;
-    for (const side of sides) side.mark('short');
+    this.#mark('short');
     await SlicedLoad.run(this.#rounds([warmUpMs + durationMs]).flat());
-    for (const side of sides) side.mark('all');
+    this.#mark('all');
     return { kind: 'measured', sliceMs };
   }
 

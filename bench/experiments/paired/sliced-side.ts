@@ -4,15 +4,23 @@ import type { BenchPlan } from '../../config/bench-plan.js';
 import { threadsOf } from '../../config/client-groups.js';
 import type { WindowReport } from '../../load/load-plan.js';
 import type { SharedThreads } from '../../load/paired/shared-threads.js';
+import { type SliceRecord, sliceRecords } from '../../load/paired/slice-log.js';
 import { SlicedLoad } from '../../load/paired/sliced-load.js';
 import type { RunOutcome } from '../../run/measured-run.js';
 import { PhaseTotals } from '../../run/phase-totals.js';
 import { LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
 import { listeningProcesses } from '../../stores/listening-processes.js';
 import { ServerMemory } from '../../stores/probes/process-memory.js';
-import { busiestThreads, ServerUsage, type ThreadTimes } from '../../stores/probes/process-usage.js';
+import {
+  busiestThreads,
+  type ProcessUsage,
+  ServerUsage,
+  type ThreadTimes,
+  threadQueuedUs,
+} from '../../stores/probes/process-usage.js';
 import type { StartedStore } from '../../stores/started-store.js';
 import type { WarmStore } from './pin-pair.js';
+import type { SidePhase, Undisturbed } from './undisturbed-rate.js';
 
 /** An ordinary run with a folder of its own, whose load ran in slices. */
 export interface SlicedRun extends RunOutcome {
@@ -23,6 +31,8 @@ export interface SlicedRun extends RunOutcome {
   readonly outsideShare: number | undefined;
   /** The CPU time of the store's busiest thread, per time in its short slices, if rkv sees its processes. */
   readonly threadShare?: number | undefined;
+  /** The throughput without the machine's delays, if the load is a closed loop and rkv sees the store's processes. */
+  readonly undisturbed?: { readonly short: Undisturbed; readonly long: Undisturbed | undefined } | undefined;
 }
 
 interface SlicedSideOptions {
@@ -33,6 +43,14 @@ interface SlicedSideOptions {
   isClient: boolean;
   /** When the long slice begins. It is the end of the run if there is none. */
   longFromMs: number;
+}
+
+/** The start of a phase, the end of the short slices, and the end of the run. */
+export type Edge = 'from' | 'short' | 'all';
+
+interface StoreReading extends ProcessUsage {
+  /** The time that each thread has spent waiting for a core. */
+  readonly queuedUs: ThreadTimes;
 }
 
 /** A process at a URL is not the whole store if the store itself reports this many times its CPU time. */
@@ -47,10 +65,10 @@ export class SlicedSide {
   readonly #usage = new ServerUsage();
   #pids: readonly number[] = [];
   #store: StartedStore | undefined;
-  readonly #cpuUs = { from: 0, outside: 0, short: 0, all: 0 };
+  readonly #readings: Partial<Record<Edge, StoreReading>> = {};
+  #outsideUs = 0;
   #watchedMs = 0;
-  #threadsFrom: ThreadTimes = new Map();
-  #busiestUs = 0;
+  #rssBytes = 0;
 
   constructor(options: SlicedSideOptions) {
     const { plan, shared, sides } = options;
@@ -88,23 +106,35 @@ export class SlicedSide {
 
   /** Call this after the warm-up, with a mark 'from' before it. */
   get warmStore(): WarmStore {
-    const usedCores = (this.#readCpuUs() - this.#cpuUs.from) / 1000 / this.#options.plan.warmUpMs;
+    const usedCores = (this.#readCpuUs() - this.#readings.from!.cpuUs) / 1000 / this.#options.plan.warmUpMs;
     return { store: this.#store, usedCores };
   }
 
-  /** Reads the store's CPU time at the start of a phase, at the end of the short slices, or at the end of the run. */
-  mark(edge: 'from' | 'short' | 'all'): void {
-    const { cpuUs = 0, threads = new Map() } = this.#usage.read(this.#pids) ?? {};
-    this.#cpuUs[edge] = cpuUs - (edge === 'from' ? 0 : this.#cpuUs.from);
-    if (edge === 'from') this.#threadsFrom = threads;
-    if (edge === 'short') this.#busiestUs = busiestThreads(this.#threadsFrom, threads)[0]?.cpuUs ?? 0;
+  mark(edge: Edge): void {
+    const { cpuUs = 0, threads = new Map<number, number>() } = this.#usage.read(this.#pids) ?? {};
+    const queuedUs = new Map([...threads.keys()].map((thread) => [thread, threadQueuedUs(thread)]));
+    this.#readings[edge] = { cpuUs, threads, queuedUs };
+    if (edge === 'all' && this.#store !== undefined) this.#rssBytes = new ServerMemory().read(this.#pids);
+  }
+
+  /** Call this after the run has ended. */
+  phaseOf(length: 'short' | 'long'): SidePhase {
+    const { from, short, all } = this.#readings;
+    const [before, after] = length === 'short' ? [from!, short!] : [short!, all!];
+    const { id = 0, cpuUs = 0 } = busiestThreads(before.threads, after.threads)[0] ?? {};
+    const queuedUs = (after.queuedUs.get(id) ?? 0) - (before.queuedUs.get(id) ?? 0);
+    return {
+      threads: (length === 'short' ? this.#short : this.#long).slices,
+      busiest: { cpuUs, queuedUs },
+      storeCpuUs: after.cpuUs - before.cpuUs,
+    };
   }
 
   /** Counts the store's CPU time as outside its slices, until the returned function is called. */
   watchOutside(): () => void {
     const beforeUs = this.#readCpuUs();
     return () => {
-      this.#cpuUs.outside += this.#readCpuUs() - beforeUs;
+      this.#outsideUs += this.#readCpuUs() - beforeUs;
     };
   }
 
@@ -113,20 +143,31 @@ export class SlicedSide {
     this.#watchedMs += sliceMs;
   }
 
-  conclude({ results, folder }: RunOutcome): SlicedRun {
-    const { outside, short: cpuUs, all } = this.#cpuUs;
+  conclude(outcome: RunOutcome, undisturbed: SlicedRun['undisturbed']): SlicedRun {
+    const results = this.#withMemory(outcome.results);
+    const { storeCpuUs: cpuUs, busiest } = this.phaseOf('short');
+    const allUs = this.#readings.all!.cpuUs - this.#readings.from!.cpuUs;
     const isWhole =
-      this.#store !== undefined || (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * all;
+      this.#store !== undefined || (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * allUs;
     const isSeen = cpuUs > 0 && isWhole;
     const short = this.#short.resultsOf(results, isSeen ? cpuUs : undefined);
     return {
       results,
-      folder,
+      folder: outcome.folder,
       short: short ?? results,
       long: this.#long.resultsOf(results, undefined),
-      outsideShare: isSeen && short ? outside / 1000 / this.#watchedMs : undefined,
-      threadShare: isSeen && short ? this.#busiestUs / 1e6 / short.run.measuredSeconds : undefined,
+      outsideShare: isSeen && short ? this.#outsideUs / 1000 / this.#watchedMs : undefined,
+      threadShare: isSeen && short ? busiest.cpuUs / 1e6 / short.run.measuredSeconds : undefined,
+      undisturbed: isSeen && short ? undisturbed : undefined,
     };
+  }
+
+  /** A brief run does not read the store's memory itself. */
+  #withMemory(results: Results): Results {
+    const { store, run } = results;
+    if (store === undefined || store.totals?.rssBytes !== undefined || this.#rssBytes === 0) return results;
+    const totals = { seconds: run.measuredSeconds, ...store.totals, rssBytes: this.#rssBytes };
+    return { ...results, store: { ...store, totals } };
   }
 
   #readCpuUs(): number {
@@ -147,15 +188,19 @@ export class SlicedSide {
 
 /** The totals of some of a run's windows. */
 class Phase {
+  /** The slices of each load thread. */
+  readonly slices: SliceRecord[][];
   readonly #totals: PhaseTotals;
   #clientCpuUs = 0;
 
   constructor(plan: BenchPlan) {
     this.#totals = new PhaseTotals(plan);
+    this.slices = Array.from({ length: threadsOf(plan) }, () => []);
   }
 
   add(thread: number, window: WindowReport): void {
     this.#totals.add(thread, window);
+    this.slices[thread]!.push(...sliceRecords(window.thread.slices ?? []));
     const { processUs = 0, waitedUs = 0 } = window.thread.sliceCpu ?? {};
     // Every thread reads the CPU time of the whole process, in the same slices.
     this.#clientCpuUs += (thread === 0 ? processUs : 0) - waitedUs;

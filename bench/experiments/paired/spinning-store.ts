@@ -10,8 +10,17 @@ const busyShareMin = 0.95;
 const outside = { shareMin: 0.25, ofInsideMin: 0.8 };
 
 /** Whether the baseline's store kept using CPU time while it had to wait for the load generator. */
-export function baselineSpins(pairs: readonly Pair[]): boolean {
+function baselineSpins(pairs: readonly Pair[]): boolean {
   return 2 * pairs.filter(({ runs }) => spins(runs[0]!, runs.length)).length > pairs.length;
+}
+
+export function isCpu({ statistic }: Metric): boolean {
+  return statistic === 'store_cpu_us_per_op' || statistic === 'client_cpu_us_per_op';
+}
+
+/** Whether the gate has a CPU time that shows the work of the sides. */
+export function cpuDecides(pairs: readonly Pair[], gated: readonly Metric[]): boolean {
+  return gated.some(isCpu) && !baselineSpins(pairs);
 }
 
 /** Says why a gate that has only the store's CPU time cannot pass, or returns undefined. */

@@ -40,7 +40,14 @@ const latencyGapMsMin = 0.002;
 const latencies = ['p50', 'p99', 'p999', 'max'];
 const costs = ['store_cpu_us_per_op', 'store_bytes_per_key', 'store_rss_bytes', 'client_cpu_us_per_op'];
 
+/** A suite judges its runs again after every pair. */
+const knownDetails = new WeakMap<Results, Details>();
+
 export function detailsOf(results: Results): Details {
+  return knownDetails.get(results) ?? knownDetails.set(results, readDetails(results)).get(results)!;
+}
+
+function readDetails(results: Results): Details {
   const { groups = [], operations } = results;
   const names = Object.keys(operations);
   const scopes = [

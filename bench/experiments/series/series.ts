@@ -43,6 +43,8 @@ interface RunChoices {
   readonly charts?: boolean;
   readonly strict?: boolean;
   readonly slices?: RunInSlices;
+  /** Makes the run in place of `runBench`. */
+  readonly perform?: typeof runBench;
   /** Stops this run in place of the series' signal, which it must include. */
   readonly signal?: AbortSignal;
   /** Receives all progress messages of the run. By default, only the keys that it writes are announced. */
@@ -102,7 +104,7 @@ export class Series {
     const { subject, watch, isVerbose, warn } = this.#parts;
     if (signal.aborted) return undefined;
     await this.checkUnchanged(run);
-    const outcome = await runBench({
+    const outcome = await (choices.perform ?? runBench)({
       plan,
       found,
       signal: choices.signal ?? signal,

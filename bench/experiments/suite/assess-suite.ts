@@ -25,11 +25,11 @@ export async function assessSuite(
   plan: SuitePlan,
   settings: Pick<CompareSettings, 'confidence' | 'strict' | 'maxTimeMs'>,
 ): Promise<Assessment> {
-  const { loads, subject, skipped, tolerance } = plan;
+  const { loads, subject, skipped, tolerance, overallTolerance } = plan;
   const { confidence, maxTimeMs } = settings;
   const startedMs = performance.now();
   const tests = loads.flatMap((load) => gatedMetrics(load, subject)).length;
-  const rules = { confidence, tolerance, subject, tests };
+  const rules = { confidence, tolerance, overallTolerance, subject, tests, loadCount: loads.length };
   // The series' own deadline would also cut off the profiles.
   const deadline = new AbortController();
   const hasDeadline = maxTimeMs !== undefined;
@@ -50,7 +50,7 @@ export async function assessSuite(
     confidence,
     tolerance: tolerance ?? null,
     seconds: (performance.now() - startedMs) / 1000,
-    ...concludeSuite(measured, { ...settings, tolerance, skipped, isInterrupted: series.isInterrupted }),
+    ...concludeSuite(measured, { ...settings, ...rules, skipped, isInterrupted: series.isInterrupted }),
   };
-  return { found, runsOf: (load) => stores.runsOf(load) };
+  return { found, runsOf: (load) => stores.runsOf(stores.sized(load)) };
 }

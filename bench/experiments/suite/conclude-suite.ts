@@ -1,16 +1,16 @@
 // Turns the judgements of a suite's loads into their order in the report, one check for each, and one answer.
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { type Check, conclude } from '../../../results/checks.js';
-import { counted, percent } from '../../../results/format.js';
 import { type LoadReport, loadStates, type SuiteReport } from '../../../results/suite.js';
-import { loadSummary, regressionOf } from '../../../results/suite-text.js';
-import { defaultMargin } from '../compare/comparison.js';
+import { loadSummary, metricText, regressionOf } from '../../../results/suite-text.js';
+import { required } from '../compare/judge-side.js';
+import { judgeOverall, type MeasuredLoad, type Overall, ungatedOverall } from './judge-overall.js';
+import type { SuiteRules } from './judgement.js';
 import { loadShape } from './load-shape.js';
-import type { MeasuredLoad } from './measure-suite.js';
 import type { SuitePlan } from './plan-suite.js';
+import { suiteHeadline } from './suite-headline.js';
 
-interface Circumstances extends Pick<SuitePlan, 'skipped'> {
-  readonly tolerance: number | undefined;
+interface Circumstances extends Pick<SuitePlan, 'skipped'>, SuiteRules {
   readonly strict: boolean;
   readonly isInterrupted: boolean;
 }
@@ -27,17 +27,21 @@ const outcomes = {
 
 export function concludeSuite(
   measured: readonly MeasuredLoad[],
-  { skipped, tolerance, strict, isInterrupted }: Circumstances,
-): Pick<SuiteReport, 'loads' | 'conclusion'> {
+  circumstances: Circumstances,
+): Pick<SuiteReport, 'overall' | 'loads' | 'conclusion'> {
+  const { skipped, strict, isInterrupted, overallTolerance } = circumstances;
   const loads: LoadReport[] = [
-    ...measured.map(({ load: { name, sides }, judgement: { state, reason, metrics, outlook } }) => ({
-      name,
-      shape: loadShape(sides[0]!),
-      state,
-      reason,
-      pairs: outlook.pairs,
-      metrics,
-    })),
+    ...measured.map(
+      ({ load: { name, sides, tolerance }, judgement: { state, reason, metrics, outlook } }) => ({
+        name,
+        shape: loadShape(sides[0]!),
+        state,
+        reason,
+        pairs: outlook.pairs,
+        tolerance,
+        metrics,
+      }),
+    ),
     ...skipped.map((one) => ({ ...one, shape: '', state: 'skipped' as const, pairs: 0, metrics: [] })),
   ].sort((a, b) => loadStates.indexOf(a.state) - loadStates.indexOf(b.state) || worseness(b) - worseness(a));
   const blocking = new Set(
@@ -56,38 +60,51 @@ export function concludeSuite(
   const unfinished = (reason: string, exitCode: number): number =>
     checks.unshift({ kind: 'run', name: 'suite', outcome: 'inconclusive', reason, required: true, exitCode });
   if (isInterrupted) unfinished('interrupted', ExitCode.interrupted);
-  else if (checks.every(({ required }) => !required))
+  else if (checks.every((check) => !check.required))
     unfinished('every load was skipped', ExitCode.inconclusive);
+  const found = judgeOverall(measured, circumstances);
+  // The mean of one load would only repeat its row.
+  const overall = overallTolerance === undefined && found?.members.length === 1 ? undefined : found;
+  if (overallTolerance !== undefined) checks.push(overallCheck(overall));
+  // Whatever else is worse in a build that fails is mostly a consequence.
+  if (checks.every(({ outcome }) => outcome !== 'failed'))
+    checks.push(...ungatedOf(measured, overall && ungatedOverall(overall, circumstances)));
   const labels = measured[0]!.load.sides.map(({ label }) => label);
-  const headline = headlineOf(loads, labels, tolerance) + (isInterrupted ? ' (interrupted)' : '');
-  return { loads, conclusion: { ...conclude(checks, { allowInconclusive: !strict }), headline } };
+  const report = { ...(overall && { overall: overall.report }), loads };
+  const headline = suiteHeadline({ ...report, ...circumstances, labels, checks });
+  return { ...report, conclusion: { ...conclude(checks, { allowInconclusive: !strict }), headline } };
+}
+
+function overallCheck(overall: Overall | undefined): Check {
+  const name = 'overall';
+  if (overall === undefined)
+    return required({
+      name,
+      outcome: 'inconclusive',
+      reason: 'no pair has measured the speed of every load',
+    });
+  const { state, metrics } = overall.report;
+  return required({ name, outcome: outcomes[state], reason: metrics.map(metricText).join(', ') });
+}
+
+/** Returns one check for each metric, however many loads it is worse in. */
+function ungatedOf(measured: readonly MeasuredLoad[], overall: readonly Check[] = []): Check[] {
+  const found = measured.flatMap(({ load, judgement }) =>
+    (judgement.ungated ?? []).map((check) => ({ check, load: load.name })),
+  );
+  const names = new Set(found.map(({ check }) => check.name));
+  for (const { name } of overall) names.delete(name);
+  return [
+    ...overall.map((check) => ({ ...check, reason: `over all loads, ${check.reason}` })),
+    ...[...names].map((name) => {
+      const [first, ...others] = found.filter(({ check }) => check.name === name);
+      const more = others.length > 0 ? ` (and ${others.length} more)` : '';
+      return { ...first!.check, reason: `in ${first!.load}${more}, ${first!.check.reason}` };
+    }),
+  ];
 }
 
 function worseness({ metrics: [first] }: LoadReport): number {
-  return first?.change === undefined ? 0 : regressionOf(first.metric, first.change.effect);
-}
-
-function headlineOf(
-  loads: readonly LoadReport[],
-  [base, side]: readonly string[],
-  tolerance = defaultMargin,
-): string {
-  const count = (state: LoadReport['state']): number => loads.filter((load) => load.state === state).length;
-  const [failed, undecided, skipped] = [
-    count('broken') + count('worse'),
-    count('undecided'),
-    count('skipped'),
-  ];
-  if (skipped === loads.length) return 'INCONCLUSIVE: every load was skipped';
-  const all = counted(loads.length - skipped, 'load');
-  const better = count('better') > 0 ? `, and better in ${count('better')}` : '';
-  const rest = skipped > 0 ? `; ${skipped} skipped` : '';
-  if (failed > 0) {
-    const verb = side === undefined ? `${base} failed` : `${side} is worse than ${base}`;
-    return `FAILED: ${verb} in ${failed} of ${all}${better}${undecided > 0 ? `; ${undecided} undecided` : ''}${rest}`;
-  }
-  if (undecided > 0)
-    return `INCONCLUSIVE: ${undecided} of ${all} ${undecided === 1 ? 'is' : 'are'} undecided${rest}`;
-  if (side === undefined) return `COMPLETED: measured ${all} on ${base}${rest}`;
-  return `PASSED: ${side} is at most ${percent(tolerance)} worse than ${base} in ${all}${better}${rest}`;
+  const { change } = first ?? {};
+  return change === undefined ? 0 : regressionOf(first!.metric, (change.undisturbed ?? change).effect);
 }

@@ -1,5 +1,7 @@
 // The statistics of a suite: when a load is decided, and which loads are worth another pair. A failure of any load fails
-// the suite, so failures share the error rate. A pass needs every load, so each may use all of it.
+// the suite, so the failures share the error rate. The suite passes only if every load does, so each pass may use the whole
+// error rate.
+import { mean } from '../../statistics/index.js';
 import {
   type Decision,
   type DecisionRules,
@@ -19,14 +21,34 @@ export interface MetricEvidence {
 /** A backstop that is worse by this many standard errors must meet the tolerance itself. */
 const suspiciousErrors = 1.5;
 
-/** `tests` is the number of gated metrics in the whole suite. */
+/** A gated mean over the loads gets half of the error rate, so that it can fail after few pairs. */
+export function loadTests(suite: { tests: number; overallTolerance: number | undefined }): number {
+  return suite.overallTolerance === undefined ? suite.tests : 2 * suite.tests;
+}
+
+export function overallTests(metrics: number): number {
+  return 2 * metrics;
+}
+
+/**
+ * Returns the mean over the loads for each pair in which all of them have a value. Other pairs would give more weight to
+ * the loads that were hard to decide.
+ */
+export function meansByPair(loads: readonly ReadonlyMap<number, number>[]): Map<number, number> {
+  const means = [...(loads[0]?.keys() ?? [])].map(
+    (pair) => [pair, mean(loads.map((values) => values.get(pair) ?? Number.NaN))] as const,
+  );
+  return new Map(means.filter(([, value]) => Number.isFinite(value)));
+}
+
+/** Returns the confidence that a failure needs if it is one of `tests` that share the error rate. */
 export function failureConfidence(confidence: number, tests: number): number {
   return 1 - (2 * (1 - confidence)) / Math.max(2, tests);
 }
 
 export interface MetricDecision {
   readonly decision: Decision;
-  /** The pairs in all that a failure, or a pass, is likely to take. Infinity if the metric does not lean that way. */
+  /** The likely total number of pairs until a failure or a pass. It is infinite if the metric does not lean that way. */
   readonly pairsToFail: number;
   readonly pairsToPass: number;
 }
@@ -35,8 +57,8 @@ export function decideMetric({ samples, rules, isBackstop }: MetricEvidence, tes
   const strictRules = { ...rules, confidence: failureConfidence(rules.confidence, tests) };
   const usual = decideEffect(samples, rules);
   const { summary } = usual;
-  const { mean, deviation, count } = summary;
-  const isQuiet = mean <= Math.min(rules.passesUpTo, (suspiciousErrors * deviation) / Math.sqrt(count));
+  const { mean: effect, deviation, count } = summary;
+  const isQuiet = effect <= Math.min(rules.passesUpTo, (suspiciousErrors * deviation) / Math.sqrt(count));
   const passing = isBackstop && isQuiet ? { ...rules, passesUpTo: backstopLimit(rules.passesUpTo) } : rules;
   const own = passing === rules ? usual : decideEffect(samples, passing);
   const isWorse = own.interval.low > rules.failsAbove;
@@ -46,10 +68,11 @@ export function decideMetric({ samples, rules, isBackstop }: MetricEvidence, tes
   return {
     decision: isWorse || own.state === 'biased' ? decideEffect(samples, strictRules) : own,
     pairsToFail:
-      (isClear(mean - rules.failsAbove) && pairsToDecide(summary, { ...strictRules, passesUpTo: -never })) ||
+      (isClear(effect - rules.failsAbove) &&
+        pairsToDecide(summary, { ...strictRules, passesUpTo: -never })) ||
       never,
     pairsToPass:
-      (isClear(passing.passesUpTo - mean) && pairsToDecide(summary, { ...passing, failsAbove: never })) ||
+      (isClear(passing.passesUpTo - effect) && pairsToDecide(summary, { ...passing, failsAbove: never })) ||
       never,
   };
 }
@@ -80,23 +103,36 @@ const near = { pairsToFail: 20, pairsToPass: 8, morePairs: 4 };
 
 /**
  * Returns the loads for the next pair, or none if the suite is over. Every load is screened. Likely failures then go
- * first, because after a failure nobody needs to wait for the loads that sit at the tolerance.
+ * first, because after a failure nobody needs to wait for the loads that sit at the tolerance. `overall` is the mean over
+ * the loads if it is gated, which gains only from a pair that has all of its members.
  */
-export function nextLoads<Load extends { readonly outlook: Outlook }>(loads: readonly Load[]): Load[] {
+export function nextLoads<Load extends { readonly outlook: Outlook }>(
+  loads: readonly Load[],
+  overall?: { readonly outlook: Outlook; readonly members: readonly Load[] },
+): Load[] {
   const open = loads.filter(({ outlook }) => outlook.state === 'open');
-  const failures = loads.flatMap(({ outlook }) => (outlook.state === 'failed' ? outlook.pairs : []));
+  const failures = [...loads, ...(overall ? [overall] : [])].flatMap(({ outlook }) =>
+    outlook.state === 'failed' ? outlook.pairs : [],
+  );
   // On a noisy machine, the first failure shows how many pairs a decision takes.
   const pairsMax = Math.max(
     near.pairsToFail,
     failures.length > 0 ? Math.min(...failures) + near.morePairs : 0,
   );
-  const mayFail = ({ outlook }: Load): boolean =>
+  const mayFail = ({ outlook }: Pick<Load, 'outlook'>): boolean =>
     Math.max(outlook.pairs + 1, outlook.pairsToFail) <= pairsMax;
   const mayPass = ({ outlook }: Load): boolean =>
     Math.max(outlook.pairs + 1, outlook.pairsToPass) <= near.pairsToPass;
   // One outlier among the first pairs makes a clear regression look far from its decision.
   const isScreened = ({ outlook: { pairs, pairsToFail } }: Load): boolean =>
     pairs >= pairsMin + (pairsToFail <= 2 * pairsMax ? near.morePairs : 0);
-  if (failures.length === 0 && !open.some(mayFail)) return open;
-  return open.filter((load) => !isScreened(load) || mayFail(load) || mayPass(load));
+  const expectsPass = failures.length === 0 && !open.some(mayFail);
+  const next = expectsPass
+    ? open
+    : open.filter((load) => !isScreened(load) || mayFail(load) || mayPass(load));
+  if (overall?.outlook.state !== 'open') return next;
+  const { pairs, pairsToFail } = overall.outlook;
+  const isNear =
+    failures.length === 0 ? mayFail(overall) : pairsToFail <= pairs + near.morePairs && mayFail(overall);
+  return expectsPass || isNear ? [...new Set([...next, ...overall.members])] : next;
 }

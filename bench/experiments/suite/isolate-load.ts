@@ -7,8 +7,11 @@ import { listWrittenKeys, unprefixedCommand } from '../../run/store-data/written
 import type { SeriesRun } from '../series/series.js';
 
 export type Isolation =
-  /** With `restart`, the plan leaves data behind, and the next load needs new processes. */
-  | { readonly kind: 'cleans up' | 'restart'; readonly plan: BenchPlan }
+  /**
+   * With `restart`, the plan leaves data behind, and the next load needs new processes. With `flushes`, the data is known
+   * to end with the process, so the last load of a pair needs no cleanup.
+   */
+  | { readonly kind: 'cleans up' | 'flushes' | 'restart'; readonly plan: BenchPlan }
   | { readonly kind: 'impossible'; readonly reason: string };
 
 /** Deleting more keys than this one by one takes longer than starting most stores. */
@@ -16,7 +19,7 @@ const deletedKeysMax = 5000;
 /** Any other program could be a proxy for a store that holds real data. */
 const flushedDefinitions = ['redis', 'valkey'];
 
-/** `listsKeys` says whether the store can delete by prefix. The commands of a built-in suite all stay under theirs. */
+/** `listsKeys` says whether the store can delete by prefix. A built-in load is known to write only under its prefix. */
 export function isolateLoad(
   { plan, found: { driver } }: SeriesRun,
   { listsKeys, isBuiltIn }: { listsKeys: boolean; isBuiltIn: boolean },
@@ -31,7 +34,7 @@ export function isolateLoad(
     if (plan.driver !== 'redis' || !flushedDefinitions.includes(plan.store?.launch?.definition ?? ''))
       return keys <= deletedKeysMax ? cleaning : { kind: 'restart', plan };
     const teardown = [...(plan.teardown ?? []), readCommand('teardown', 'FLUSHALL', driver, [])];
-    return { kind: 'cleans up', plan: { ...plan, teardown } };
+    return { kind: 'flushes', plan: { ...plan, teardown } };
   }
   if (driver.forgetsAtClose) return { kind: 'restart', plan };
   const impossible = (why: string): Isolation => ({

@@ -1,31 +1,24 @@
 // Measures a suite pair by pair. The first pair is a trial of every load: it finds the commands that a side rejects,
 // compiles rkv's own code, and shows how many cores the stores use.
 import { counted } from '../../../results/format.js';
+import { metricText } from '../../../results/suite-text.js';
 import { pairsMin } from '../../statistics/paired/decide-effect.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
 import { defaultMaxTime } from '../paired/compare-in-slices.js';
 import type { Pair } from '../paired/measure-pair.js';
 import type { Series } from '../series/series.js';
 import { nextLoads, type Outlook } from './decide-loads.js';
-import {
-  type Judgement,
-  judgeError,
-  judgeLoad,
-  judgeSupport,
-  type SuiteRules,
-  withoutSamples,
-} from './judge-load.js';
+import { judgeLoad } from './judge-load.js';
+import { judgeOverall, type MeasuredLoad, type Overall } from './judge-overall.js';
+import { judgeSingle } from './judge-single.js';
+import { judgeErrors, judgeUnknownSize, rejections, type SideError } from './judge-support.js';
+import { type Judgement, type SuiteRules, withoutSamples } from './judgement.js';
 import type { SuiteLoad } from './plan-suite.js';
 import type { SharedStores, Visit, VisitRequest } from './shared-stores.js';
 
-export interface MeasuredLoad {
-  readonly load: SuiteLoad;
-  readonly judgement: Judgement;
-}
-
 interface SuiteRequest {
   readonly loads: readonly SuiteLoad[];
-  readonly stores: Pick<SharedStores, 'visit' | 'endPair' | 'needsRestart'>;
+  readonly stores: Pick<SharedStores, 'visit' | 'endPair' | 'order' | 'sized'>;
   readonly rules: SuiteRules;
   /** Whether the signal ends the suite after --max-time. */
   readonly hasDeadline: boolean;
@@ -45,29 +38,27 @@ export async function measureSuite(
   const all = loads.map((load) => new LoadProgress(load, rules));
   const random = new Xoshiro128(loads[0]!.sides[0]!.plan.randomSeed);
   series.note(`Trying ${counted(loads.length, 'load')} ...`);
-  for (let pair = 0, next = all; next.length > 0; pair++, next = nextLoads(all)) {
-    // What a load leaves in a process, such as a grown heap, must not always reach the same later load.
-    const ordered = next
-      .map((one) => ({ one, place: random.next(), isLast: Number(stores.needsRestart(one.load)) }))
-      .sort((a, b) => a.isLast - b.isLast || a.place - b.place);
-    for (const { one } of ordered) {
-      const visit = await stores.visit(one.load, one.request(pair === 0));
+  for (let pair = 0, next = all; next.length > 0; pair++) {
+    for (const progress of stores.order(next, () => random.next())) {
+      await progress.measure(stores, pair, series.signal);
       if (series.signal.aborted) return all;
-      one.add(visit, pair === 0);
     }
+    if (pair === 0) for (const progress of all) progress.load = stores.sized(progress.load);
+    const overall = rules.overallTolerance === undefined ? undefined : judgeOverall(all, rules);
+    next = nextLoads(all, overall);
     await stores.endPair();
     const elapsedMs = performance.now() - startedMs;
-    if (pair > 0) series.note(progressLine(pair, all, elapsedMs));
+    if (pair > 0) series.note(progressLine(pair, all, overall, elapsedMs));
     if (!hasDeadline && elapsedMs > defaultMaxTime.ms && pair >= defaultPairsMin) break;
   }
   return all;
 }
 
 class LoadProgress implements MeasuredLoad {
-  readonly load: SuiteLoad;
+  load: SuiteLoad;
   judgement = withoutSamples('undecided');
+  readonly pairs = new Map<number, Pair>();
   readonly #rules: SuiteRules;
-  #pairs: Pair[] = [];
   #stretch = 1;
   /** Whether the baseline has shown that it has the load's commands. */
   #isSupported = false;
@@ -81,43 +72,75 @@ class LoadProgress implements MeasuredLoad {
     return this.judgement.outlook;
   }
 
-  request(isTrial: boolean): VisitRequest {
+  /** Measures the load in this pair of the suite. Pair 0 is the trial. */
+  async measure(stores: SuiteRequest['stores'], pair: number, signal: AbortSignal): Promise<void> {
+    // A slow store or a busy machine can use up a brief run in its warm-up, and the mean over the loads needs every value.
+    for (let judgement: Judgement | undefined; judgement === undefined; ) {
+      const request = this.#request(pair === 0);
+      const visit = await stores.visit(this.load, request);
+      const otherErrors = await this.#otherErrors(stores, visit, request);
+      if (signal.aborted) return;
+      judgement = this.#judge(visit, pair, otherErrors);
+      this.judgement = judgement ?? this.judgement;
+    }
+  }
+
+  /** An error in the preload of the baseline stops a visit before the candidate has shown whether it has the same one. */
+  async #otherErrors(
+    stores: SuiteRequest['stores'],
+    visit: Visit,
+    request: VisitRequest,
+  ): Promise<SideError[]> {
+    const isWanted = this.load.isBuiltIn && this.load.sides.length > 1 && !this.#isSupported;
+    if (!isWanted || visit.kind !== 'error' || visit.side > 0) return [];
+    const other = await stores.visit(this.load, { ...request, index: 1 });
+    return other.kind === 'error' && other.side === 1 ? [other] : [];
+  }
+
+  #request(isTrial: boolean): VisitRequest {
     const isLong = this.load.sides.length === 1 || this.judgement.wantsLongSlice;
-    const index = this.#pairs.length;
+    const index = this.pairs.size;
     // Preparing a load takes about as long as measuring it, so a noisy one gains more from longer runs.
     const isNoisy =
-      index >= pairsMin && Math.min(this.outlook.pairsToFail, this.outlook.pairsToPass) > index + pairsMin;
+      index >= pairsMin &&
+      this.outlook.state === 'open' &&
+      Math.min(this.outlook.pairsToFail, this.outlook.pairsToPass) > index + pairsMin;
     const stretch = Math.max(this.#stretch, isNoisy && !isLong ? 2 : 1);
     return { kind: isTrial ? 'trial' : isLong ? 'long' : 'short', index, stretch };
   }
 
-  #judgePair(pair: Pair, isTrial: boolean): Judgement {
-    const fewest = Math.min(...pair.runs.map(({ short: { total } }) => total.ok + total.failed));
+  /** Returns undefined if no operation ended in time, and the visit is worth repeating. */
+  #judgePair(measured: Pair, pair: number): Judgement | undefined {
+    const { load } = this;
+    const fewest = Math.min(...measured.runs.map(({ short: { total } }) => total.ok + total.failed));
     const isLongest = this.#stretch === stretchMax;
-    if (fewest < operationsWanted && !isLongest && !isTrial) this.#stretch *= 2;
-    // A slow store or a busy machine can use up a brief run in its warm-up.
+    if (fewest < operationsWanted && !isLongest && pair > 0) this.#stretch *= 2;
+    if (fewest === 0 && pair === 0) return this.judgement;
     if (fewest === 0)
       return isLongest
         ? withoutSamples('undecided', 'no operation ended in time; raise --duration')
-        : this.judgement;
-    const unsupported = judgeSupport(this.load, pair, !this.#isSupported);
+        : undefined;
+    const isFirst = !this.#isSupported;
     this.#isSupported = true;
-    if (unsupported !== undefined || isTrial) return unsupported ?? this.judgement;
-    this.#pairs.push(pair);
-    return judgeLoad(this.load, this.#pairs, this.#rules);
+    const errors = rejections(measured);
+    if (errors.length > 0) return judgeErrors(load, errors, isFirst);
+    const unknownSize = isFirst ? judgeUnknownSize(load, measured) : undefined;
+    if (unknownSize !== undefined || pair === 0) return unknownSize ?? this.judgement;
+    this.pairs.set(pair, measured);
+    const judgement =
+      load.sides.length === 1 ? judgeSingle(load, this.pairs) : judgeLoad(load, this.pairs, this.#rules);
+    // A failure holds whenever it is seen, although the load may be measured again for the mean over the loads.
+    return this.judgement.state === 'worse' && judgement.outlook.state !== 'failed'
+      ? this.judgement
+      : judgement;
   }
 
-  add(visit: Visit, isTrial: boolean): void {
-    this.judgement = this.#judge(visit, isTrial);
-    if (this.outlook.state !== 'open') this.#pairs = [];
-  }
-
-  #judge(visit: Visit, isTrial: boolean): Judgement {
+  #judge(visit: Visit, pair: number, otherErrors: readonly SideError[]): Judgement | undefined {
     switch (visit.kind) {
       case 'measured':
-        return this.#judgePair(visit, isTrial);
+        return this.#judgePair(visit, pair);
       case 'error':
-        return judgeError(this.load, visit, !this.#isSupported);
+        return judgeErrors(this.load, [visit, ...otherErrors], !this.#isSupported);
       case 'impossible':
         return withoutSamples('skipped', visit.reason);
       case 'unsuitable':
@@ -128,11 +151,17 @@ class LoadProgress implements MeasuredLoad {
   }
 }
 
-function progressLine(pair: number, loads: readonly LoadProgress[], elapsedMs: number): string {
+function progressLine(
+  pair: number,
+  loads: readonly LoadProgress[],
+  overall: Overall | undefined,
+  elapsedMs: number,
+): string {
   const after = `after ${Math.round(elapsedMs / 1000)} s`;
   if (loads[0]!.load.sides.length === 1) return `Round ${pair} ended ${after}`;
   const counts = (['failed', 'passed', 'open'] as const).map(
     (state) => `${loads.filter(({ outlook }) => outlook.state === state).length} ${state}`,
   );
-  return `Pair ${pair}: ${counts.join(', ')} ${after}`;
+  const mean = overall && pair >= pairsMin ? `; overall ${metricText(overall.report.metrics[0]!)}` : '';
+  return `Pair ${pair}: ${counts.join(', ')} ${after}${mean}`;
 }

@@ -1,4 +1,5 @@
-// The processes that the loads of a suite share. Each load is an ordinary pair of runs that borrows them.
+// The processes that the loads of a suite share, and the data that several loads in a row can share. A visit is one pair of
+// brief runs on them.
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
@@ -7,12 +8,14 @@ import { groupPlans, threadsOf } from '../../config/client-groups.js';
 import { isPaced } from '../../load/dispatch-load.js';
 import { mayBeInProcess } from '../../load/in-process.js';
 import { SharedThreads } from '../../load/paired/shared-threads.js';
+import { BriefRuns, type StoreQuestions } from '../../run/brief-runs.js';
 import { servedPlan } from '../../run/run-bench.js';
 import { withMaintenance } from '../../run/store-data/inspect-store.js';
 import { canListKeys } from '../../run/store-data/store-data.js';
 import { groupOf } from '../../statistics/metric.js';
 import { startStore } from '../../stores/start-store.js';
 import type { StartedStore } from '../../stores/started-store.js';
+import { MachineDelays } from '../paired/machine-delays.js';
 import { measurePair, ownThreadsOf, type Pair } from '../paired/measure-pair.js';
 import { pinStores } from '../paired/pin-pair.js';
 import type { Series, SeriesRun } from '../series/series.js';
@@ -36,6 +39,19 @@ export type Visit =
   | { readonly kind: 'unsuitable' | 'impossible'; readonly reason: string }
   | { readonly kind: 'interrupted' };
 
+/** The data that is in the stores. */
+interface LoadedData {
+  /** The load that wrote the data, and whose cleanup removes it. */
+  readonly load: SuiteLoad;
+  readonly isolations: readonly Isolation[];
+  readonly sides: readonly BriefRuns[];
+  /** An in-process store gets new threads for each load, which are what holds its data. */
+  readonly threads: readonly SharedThreads[] | undefined;
+}
+
+/** A load that has larger versions gets the largest whose preload is likely to take at most this long. */
+const fillMsMax = 1000;
+
 export class SharedStores {
   /** The product and version of each side, once it is known. */
   readonly versions: (string | null)[] = [];
@@ -44,12 +60,17 @@ export class SharedStores {
   readonly #suite: SuitePlan;
   /** The load with the most workers decides how many connections the stores must allow. */
   readonly #widest: readonly SeriesRun[];
+  readonly #isInProcess: boolean;
   readonly #shared = new SharedThreads();
+  readonly #delays = new MachineDelays();
   #ownThreads: readonly SharedThreads[] | undefined;
   #stores: (StartedStore | undefined)[] = [];
+  #data: LoadedData | undefined;
   readonly #listsKeys: boolean[] = [];
   /** The cores that each side used in the trial of each load. */
   readonly #usedCores: number[][] = [[], []];
+  /** How long the slower side first took to load each set of data. Only data that both sides have held is listed. */
+  readonly #fillsMs = new Map<unknown, number>();
   #starts = 0;
 
   /** `signal` must include that of the series. */
@@ -60,12 +81,18 @@ export class SharedStores {
     const workers = ({ sides }: SuiteLoad): number =>
       groupPlans(sides[0]!.plan).reduce((sum, load) => sum + load.concurrentWorkers, 0);
     this.#widest = suite.loads.reduce((most, load) => (workers(load) > workers(most) ? load : most)).sides;
+    this.#isInProcess = this.#widest.some(({ plan, found }) => mayBeInProcess(plan, found.driver));
   }
 
   /** Rejects if a store does not start, or if keys remain in a running one. */
   async visit(load: SuiteLoad, request: VisitRequest): Promise<Visit> {
     const { kind } = request;
     const signal = this.#signal;
+    const last = this.#data?.load;
+    if (last !== undefined && !this.#shares(last, load)) {
+      const crash = await this.#crashAfterCleanup(`in the cleanup after ${last.name}`);
+      if (crash !== undefined) return crash;
+    }
     if (this.#stores.length === 0 && !signal.aborted)
       await this.#start(kind).catch((error: unknown) => {
         if (!signal.aborted) throw error;
@@ -74,15 +101,57 @@ export class SharedStores {
     const isolations = this.#isolate(load);
     const impossible = isolations.find((one) => one.kind === 'impossible');
     if (impossible !== undefined) return impossible;
-    const { visit, isClean } = await this.#measure(load, request);
-    if (visit.kind === 'measured' && kind === 'trial') this.#learn(visit);
-    const crashed = this.#stores.findIndex((store) => store !== undefined && store.lost.length > 0);
-    if (!isClean || crashed >= 0 || this.needsRestart(load)) await this.#stopStores();
-    return crashed < 0 ? visit : { kind: 'error', side: crashed, reason: 'the store stopped unexpectedly' };
+    this.#data ??= {
+      load,
+      isolations,
+      sides: this.#stores.map((store) => new BriefRuns(store)),
+      threads: this.#isInProcess ? ownThreadsOf(load.sides) : undefined,
+    };
+    const visit = await this.#measure(load, request, this.#data);
+    if (visit.kind === 'measured') this.#learn(visit, kind, this.#data);
+    // A load that failed may have damaged the data.
+    const isIntact =
+      visit.kind === 'measured' && visit.runs.every(({ results }) => results.total.failed === 0);
+    const hasCrashed = this.#stores.some((store) => (store?.lost.length ?? 0) > 0);
+    return isIntact && !hasCrashed ? visit : ((await this.#crashAfterCleanup()) ?? visit);
   }
 
-  needsRestart(load: SuiteLoad): boolean {
-    return this.#isolate(load).some(({ kind }) => kind === 'restart');
+  /** Removes the data. If a store has stopped by then, all stores are stopped, and this resolves with the error. */
+  async #crashAfterCleanup(when = ''): Promise<Visit | undefined> {
+    const stores = this.#stores;
+    await this.#unload();
+    const side = stores.findIndex((store) => (store?.lost.length ?? 0) > 0);
+    if (side < 0) return undefined;
+    await this.#stopStores();
+    return { kind: 'error', side, reason: `the store stopped unexpectedly ${when}`.trim() };
+  }
+
+  /**
+   * Returns the order of one pair. Loads that share their data run one after the other. The order is random, so that what
+   * a load leaves in a process, such as a grown heap, does not always reach the same later load.
+   */
+  order<Item extends { readonly load: SuiteLoad }>(items: readonly Item[], random: () => number): Item[] {
+    const shuffled = items
+      .map((item) => ({ item, place: random() }))
+      .sort((a, b) => a.place - b.place)
+      .map(({ item }) => item);
+    const groups = new Map<unknown, Item[]>();
+    for (const item of shuffled)
+      groups.set(this.#dataOf(item.load), [...(groups.get(this.#dataOf(item.load)) ?? []), item]);
+    // The end of the pair removes the last group's data for free.
+    const largest = [...groups.keys()].reduce((most, data) =>
+      this.#fillMsOf(data) > this.#fillMsOf(most) ? data : most,
+    );
+    const rankOf = ([data, [first]]: [unknown, Item[]]): number =>
+      this.#isolate(first!.load).some(({ kind }) => kind === 'restart') ? 2 : Number(data === largest);
+    return [...groups].sort((a, b) => rankOf(a) - rankOf(b)).flatMap(([, group]) => group);
+  }
+
+  /** Returns the largest version of a load that the stores can preload in time. Call this after the load's trial. */
+  sized(load: SuiteLoad): SuiteLoad {
+    const fillMs = this.#fillsMs.get(this.#dataOf(load)) ?? Number.POSITIVE_INFINITY;
+    const fitting = load.larger?.findLast(({ factor }) => factor * fillMs <= fillMsMax);
+    return fitting === undefined ? load : { ...load, sides: fitting.sides, sharedData: fitting.sharedData };
   }
 
   /** Returns the load's runs with their cleanup. They also work by themselves. */
@@ -95,16 +164,54 @@ export class SharedStores {
 
   /** The next visit gets new processes, and new threads for custom drivers. */
   async endPair(): Promise<void> {
-    await Promise.all([this.#stopStores(), ...(this.#ownThreads ?? []).map((threads) => threads.close())]);
-    this.#ownThreads = undefined;
+    try {
+      await this.#unload({ isLast: true });
+    } finally {
+      await Promise.all([this.#stopStores(), ...(this.#ownThreads ?? []).map((threads) => threads.close())]);
+      this.#ownThreads = undefined;
+    }
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.endPair(), this.#shared.close()]);
+    this.#delays.stop();
+    await this.endPair().finally(() => this.#shared.close());
   }
 
-  #isolate({ sides }: SuiteLoad): Isolation[] {
-    const { isBuiltIn } = this.#suite;
+  /** Returns a value that is equal for the loads that share their data. */
+  #dataOf(load: SuiteLoad): unknown {
+    return (this.#isInProcess ? undefined : load.sharedData) ?? load.sides;
+  }
+
+  #shares(one: SuiteLoad, other: SuiteLoad): boolean {
+    return typeof this.#dataOf(one) === 'string' && this.#dataOf(one) === this.#dataOf(other);
+  }
+
+  #fillMsOf(data: unknown): number {
+    return this.#fillsMs.get(data) ?? 0;
+  }
+
+  /** Removes the data, or stops the stores if that is the only way. Rejects if keys remain in a running store. */
+  async #unload({ isLast = false } = {}): Promise<void> {
+    const data = this.#data;
+    if (data === undefined) return;
+    this.#data = undefined;
+    const { load, isolations, sides, threads = [] } = data;
+    const isNeedless = (at: number): boolean =>
+      (isLast && isolations[at]!.kind === 'flushes') || (this.#stores[at]?.lost.length ?? 0) > 0;
+    const problems = await Promise.all(
+      sides.map((side, at) => (isNeedless(at) ? undefined : side.restore())),
+    );
+    await Promise.all(threads.map((own) => own.close()));
+    if (problems.some(Boolean) || isolations.some(({ kind }) => kind === 'restart')) await this.#stopStores();
+    for (const [at, { label, plan }] of load.sides.entries())
+      if (problems[at] !== undefined && !startsStore(plan))
+        throw new RkvError(
+          `${label}: the cleanup after ${load.name} failed (${problems[at]}); delete the keys that begin with ${this.#suite.keyPrefix}`,
+          { exitCode: ExitCode.incomplete },
+        );
+  }
+
+  #isolate({ sides, isBuiltIn }: SuiteLoad): Isolation[] {
     return sides.map((side, at) => isolateLoad(side, { isBuiltIn, listsKeys: this.#listsKeys[at] ?? false }));
   }
 
@@ -124,9 +231,7 @@ export class SharedStores {
       });
       this.#listsKeys[at] ??= await listsKeys(side, this.#stores[at]);
     }
-    // An in-process store gets new threads for each load, which are what holds its data.
-    if (!sides.some(({ plan, found }) => mayBeInProcess(plan, found.driver)))
-      this.#ownThreads ??= ownThreadsOf(sides);
+    if (!this.#isInProcess) this.#ownThreads ??= ownThreadsOf(sides);
     if (kind === 'trial') return;
     const threads = Math.max(...this.#suite.loads.map((load) => threadsOf(load.sides[0]!.plan)));
     const pinning = pinStores(
@@ -143,7 +248,10 @@ export class SharedStores {
     await Promise.all(stores.map((store) => store?.stop()));
   }
 
-  #learn({ runs }: Pair): void {
+  #learn({ runs }: Pair, kind: VisitKind, { load, sides }: LoadedData): void {
+    const data = this.#dataOf(load);
+    if (!this.#fillsMs.has(data)) this.#fillsMs.set(data, Math.max(...sides.map(({ fillMs = 0 }) => fillMs)));
+    if (kind !== 'trial') return;
     for (const [side, { results, short }] of runs.entries()) {
       const { product, version } = results.store ?? {};
       this.versions[side] ??= version ? `${product ?? ''} ${version}`.trim() : null;
@@ -152,49 +260,38 @@ export class SharedStores {
     }
   }
 
-  async #measure(load: SuiteLoad, request: VisitRequest): Promise<{ visit: Visit; isClean: boolean }> {
-    const sides = this.runsOf(load).map((side) => ({
-      ...side,
-      plan: timed(side.plan, request),
-    }));
-    const needsSizes = load.metrics?.some((metric) => groupOf(metric) === 'store-size') === true;
+  async #measure(load: SuiteLoad, request: VisitRequest, data: LoadedData): Promise<Visit> {
+    const sides = this.runsOf(load).map((side) => ({ ...side, plan: timed(side.plan, request) }));
     const errors = new Map<number, unknown>();
-    const leftovers = new Map<number, string>();
     const run: Series['run'] = (side, choices) => {
       const at = sides.findIndex(({ label }) => label === side.label);
-      const store = this.#stores[at];
-      const borrowed = {
-        store,
-        asksStore:
-          needsSizes || store === undefined || process.platform !== 'linux' || this.versions.length === 0,
-        onLeftovers: (problem: string) => void leftovers.set(at, problem),
-      };
-      const outcome = this.#series.run(side, {
-        ...choices,
-        note: () => {},
-        slices: { ...choices!.slices!, borrowed },
-      });
-      return outcome.catch((error: unknown) => void errors.set(at, error));
+      const asks = this.#questions(load, at);
+      return this.#series
+        .run(side, { ...choices, note: () => {}, perform: (options) => data.sides[at]!.run(options, asks) })
+        .catch((error: unknown) => void errors.set(at, error));
     };
     const pair = await measurePair({
       series: { run, signal: this.#signal },
       sides,
       index: request.index,
       shared: this.#shared,
-      ownThreads: this.#ownThreads,
+      ownThreads: data.threads ?? this.#ownThreads,
+      delays: this.#delays,
       hasLongSlice: request.kind === 'long',
       isForced: true,
       skipsPinning: true,
+      startsTogether: this.#fillsMs.has(this.#dataOf(load)),
       // A trial's slices must let a store use all of its cores.
       hasBriefSlices: request.kind !== 'trial' && sides.length > 1 && sides.every(suitsBriefSlices),
     });
-    for (const [at, problem] of leftovers)
-      if (!startsStore(sides[at]!.plan))
-        throw new RkvError(
-          `${sides[at]!.label}: the cleanup after ${load.name} failed (${problem}); delete the keys that begin with ${this.#suite.keyPrefix}`,
-          { exitCode: ExitCode.incomplete },
-        );
-    return { visit: errors.size > 0 ? failedVisit(errors) : pair, isClean: leftovers.size === 0 };
+    return errors.size > 0 ? failedVisit(errors) : pair;
+  }
+
+  /** rkv reads the CPU time and the memory of a store that it started from the store's processes. */
+  #questions({ metrics = [] }: SuiteLoad, side: number): StoreQuestions {
+    if (metrics.some((metric) => groupOf(metric) === 'store-size')) return 'statistics and size';
+    const isSeen = this.#stores[side] !== undefined && process.platform === 'linux';
+    return isSeen && this.versions.length > 0 ? 'nothing' : 'statistics';
   }
 }
 

@@ -6,6 +6,7 @@ import type { Dispatch, DispatchCounts } from '../../workload/schedule/index.js'
 import { type GatedLoop, LoadClock, type LoadGate, monotonicUs } from '../load-loop.js';
 import type { StartMessage, ThreadReport } from '../load-plan.js';
 import { ThreadProbe } from '../resource-probe.js';
+import { SliceLog } from './slice-log.js';
 
 /** How often an overdue slice is checked. This matters only if its last operation ends without a reply. */
 const overdueCheckMs = 5;
@@ -37,7 +38,10 @@ export class SliceGate implements LoadGate {
   }
 
   holds(worker: number): boolean {
-    if (this.#loop!.nowUs < this.#untilUs) return false;
+    if (this.#loop!.nowUs < this.#untilUs) {
+      this.probe.log.operations++;
+      return false;
+    }
     this.#waiting[worker] = 1;
     this.#pauseIfDrained();
     return true;
@@ -53,7 +57,7 @@ export class SliceGate implements LoadGate {
     this.#onSliceEnd = onEnd;
     this.#untilUs = untilUs;
     this.#isPaused = false;
-    this.probe.resume();
+    this.probe.resume(untilUs);
     this.clock.resume();
     loop.readClock();
     this.#resumedUs = loop.nowUs;
@@ -131,6 +135,7 @@ class SliceClock extends LoadClock {
 
 /** Measures how busy the thread is during this load's slices, and not during those of the other loads. */
 class SliceProbe extends ThreadProbe {
+  readonly log = new SliceLog();
   readonly #sides: number;
   #since: ReturnType<typeof performance.eventLoopUtilization> | undefined;
   #activeMs = 0;
@@ -149,13 +154,16 @@ class SliceProbe extends ThreadProbe {
     this.#blockedMs = Math.max(this.#blockedMs, ms);
   }
 
-  resume(): void {
+  /** Without `roundUs`, the last slice continues. */
+  resume(roundUs?: number): void {
     this.#processUs -= processCpuUs();
     this.#since = performance.eventLoopUtilization();
+    this.log.begin(roundUs);
   }
 
   pause(): void {
     if (this.#since === undefined) return;
+    this.log.end();
     const { active, idle } = performance.eventLoopUtilization(this.#since);
     this.#processUs += processCpuUs();
     this.#activeMs += active;
@@ -181,7 +189,7 @@ class SliceProbe extends ThreadProbe {
       .map((ms) => ms - this.#blockedMs)
       .filter((ms) => ms > 0);
     this.#blockedMs = 0;
-    return { ...report, busyShare, loopDelaysMs, sliceCpu };
+    return { ...report, busyShare, loopDelaysMs, sliceCpu, slices: this.log.take() };
   }
 }
 

@@ -41,7 +41,7 @@ const deletePauseMs = 500;
 export interface StoreDataOptions extends Omit<LoadContext, 'driver'> {
   found: FoundDriver;
   /** Set if the preload is too short to be worth a check of the commands before it. */
-  isBrief?: boolean;
+  skipsCommandCheck?: boolean;
   note(line: string): void;
   /** Set in a verified run, which records what the preload writes. */
   preload?: Pick<LoadContext, 'plan' | 'onOperations'> | undefined;
@@ -90,7 +90,7 @@ export class StoreData {
       const problem = await this.#runCommands(plan.setup, signal);
       if (problem !== undefined) throw new RkvError(`setup: ${problem}; nothing was measured`);
     }
-    if (!signal.aborted && !this.#options.isBrief) await this.#checkCommands();
+    if (!signal.aborted && !this.#options.skipsCommandCheck) await this.#checkCommands();
     if (!signal.aborted) await preloadStore({ ...this.#context, ...this.#options.preload, note });
   }
 

@@ -1,5 +1,5 @@
 // Reads the CPU time of processes and their descendants from /proc. Other systems report nothing.
-import { ofThreads, processTree, statOf } from '../process-tree.js';
+import { ofThreads, processTree, readProc, statOf } from '../process-tree.js';
 
 /** Maps the ID of each running thread to its CPU time in microseconds. */
 export type ThreadTimes = ReadonlyMap<number, number>;
@@ -95,6 +95,11 @@ export function threadTimes(pid: number): ThreadTimes {
   // The text is empty for a thread that has just exited.
   const texts = [...ofThreads(pid, 'schedstat')].filter(([, text]) => text !== '');
   return new Map(texts.map(([id, text]) => [id, Number.parseFloat(text) / 1000]));
+}
+
+/** Returns the time that a thread has spent waiting for a core, or 0 if it has exited. */
+export function threadQueuedUs(thread: number): number {
+  return Number(readProc(`${thread}/task/${thread}/schedstat`).split(' ')[1] ?? 0) / 1000;
 }
 
 function sum(values: Iterable<number>): number {

@@ -98,6 +98,15 @@ export class StallWatch {
     return mergeStalls(this.#wakes, this.#watchers.length, pauseUsMin / 1000);
   }
 
+  /** The periods in which a core did not run at all, up to this moment, on the monotonic clock. No store can cause them. */
+  get freezes(): Stall[] {
+    const originMs = this.#originMs ?? 0;
+    return machineWakes([...this.#wakes, ...this.#recent], undefined).map(({ fromMs, toMs }) => ({
+      fromMs: originMs + fromMs,
+      toMs: originMs + toMs,
+    }));
+  }
+
   /** It is safe to call this more than once. */
   stop(): void {
     if (this.#timer !== undefined && this.#recent.length > 0) this.#settle();

@@ -1,24 +1,27 @@
 // Feeds runs to the analysis of each command, and reduces its conclusion to what a user sees first.
 import type { Conclusion } from '../../../results/checks.js';
 import type { Results } from '../../../results/schema.js';
-import type { BenchPlan } from '../../config/bench-plan.js';
 import { compareSides } from '../../experiments/compare/compare-sides.js';
 import { withAnswer } from '../../experiments/compare/comparison-answer.js';
 import { chooseGate, type Gate } from '../../experiments/compare/comparison-gate.js';
 import { judgeSlices } from '../../experiments/paired/judge-slices.js';
+import type { Pair } from '../../experiments/paired/measure-pair.js';
 import { runSearch } from '../../experiments/search/run-search.js';
+import { concludeSuite } from '../../experiments/suite/conclude-suite.js';
+import { judgeLoad } from '../../experiments/suite/judge-load.js';
 import { analyzeSweep } from '../../experiments/sweep/analyze-sweep.js';
 import { measuredRow } from '../../experiments/sweep/run-row.js';
 import { syntheticSweep } from '../../experiments/sweep/testing/synthetic-sweep.js';
 import { historyOf } from '../../experiments/trend/history.js';
 import { concludeRun } from '../../judge/conclude-run.js';
 import { parseThreshold, type Threshold, withThresholds } from '../../judge/threshold.js';
+import type { PreparedRun } from '../../run/prepare-run.js';
 import { metricValue, wholeRunMetric } from '../../statistics/index.js';
 import type { Command } from './defect-table.js';
 import { memoryFactorMax, steadyRate } from './steady-runs.js';
 
 export interface Evidence {
-  readonly plan: BenchPlan;
+  readonly prepared: PreparedRun;
   /** The runs of a healthy store, and as many of the store in question. */
   readonly healthy: readonly Results[];
   readonly tested: readonly Results[];
@@ -44,23 +47,41 @@ export const analyses: Readonly<Record<Command, (evidence: Evidence) => Answer[]
   },
 
   'compare in slices': (evidence) => {
-    const pairs = evidence.healthy.map((run, index) => ({
-      runs: [run, evidence.tested[index]!].map((results) => ({
-        results,
-        folder: '',
-        short: results,
-        long: results,
-        outsideShare: 0,
-      })),
-      sliceMs: 100,
-      longSliceMs: 1000,
-    }));
     const comparison = judgeSlices(
-      { labels, pairs, seconds: 60, interrupted: false },
+      { labels, pairs: pairsOf(evidence), seconds: 60, interrupted: false },
       { ...rules, ...gateOf(evidence) },
     );
     return [answerOf(withAnswer(comparison).conclusion)];
   },
+
+  // The defect must show in a suite of one load, and in a suite whose loads all have it.
+  'compare a suite': (evidence) =>
+    [1, 3].map((loadCount) => {
+      const suite = {
+        ...rules,
+        overallTolerance: undefined,
+        subject: 'stores',
+        loadCount,
+        tests: 2 * loadCount,
+      } as const;
+      const sides = labels.map((label) => ({
+        ...evidence.prepared,
+        label,
+        folderName: label,
+        hasOwnDuration: true,
+        isClient: false,
+      }));
+      const pairs = new Map(pairsOf(evidence).map((pair, index) => [index + 1, pair]));
+      const measured = Array.from({ length: loadCount }, (_, index) => {
+        const load = { name: `load-${index}`, sides, metrics: undefined, isBuiltIn: false };
+        return { load, pairs, judgement: judgeLoad(load, pairs, suite) };
+      });
+      const { conclusion, loads } = concludeSuite(measured, { ...suite, skipped: [], isInterrupted: false });
+      // The first line counts the loads, and the first row has the cause.
+      return conclusion.exitCode === 0
+        ? answerOf(conclusion)
+        : { conclusion, objections: [loads[0]!.reason ?? ''] };
+    }),
 
   sweep: ({ healthy, tested }) => {
     const { conclusion, answer, cautions } = analyzeSweep({
@@ -106,8 +127,22 @@ export const analyses: Readonly<Record<Command, (evidence: Evidence) => Answer[]
     }),
 };
 
-function gateOf({ plan, healthy, tested }: Evidence): Gate {
-  return chooseGate(undefined, plan, (metric) =>
+function pairsOf({ healthy, tested }: Evidence): Pair[] {
+  return healthy.map((run, index) => ({
+    runs: [run, tested[index]!].map((results) => ({
+      results,
+      folder: '',
+      short: results,
+      long: results,
+      outsideShare: 0,
+    })),
+    sliceMs: 100,
+    longSliceMs: 1000,
+  }));
+}
+
+function gateOf({ prepared, healthy, tested }: Evidence): Gate {
+  return chooseGate(undefined, prepared.plan, (metric) =>
     [healthy, tested].every(([run]) => Number(metricValue(run!, metric)) > 0),
   );
 }

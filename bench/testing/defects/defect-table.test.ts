@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { type Cell, defectTable } from './defect-table.js';
+import { type Cell, concluders, defectTable } from './defect-table.js';
 
 const page = readFileSync(new URL('../../../docs/reference/what-checks-see.md', import.meta.url), 'utf8');
 const [[, ...columns] = [], ...rows] = page
@@ -19,7 +19,22 @@ test('the reference has every cell of the table', () => {
   Object.values(defectTable).forEach(({ loads }, index) => {
     const [defect, ...words] = rows[index]!;
     for (const cells of Object.values(loads).filter((cells) => typeof cells !== 'string'))
-      for (const [command, cell] of Object.entries(cells))
-        expect(words[columns.indexOf(command.split(' ')[0]!)], `${defect}, ${command}`).toBe(wordOf(cell));
+      for (const [command, cell] of Object.entries(cells)) {
+        // The page says once that suites refuse deliveries.
+        if (cell === 'refused' && typeof loads.plain !== 'string') continue;
+        const column = command === 'compare a suite' ? 'compare --suite' : command.split(' ')[0]!;
+        expect(words[columns.indexOf(column)], `${defect}, ${command}`).toBe(wordOf(cell));
+      }
   });
+});
+
+test('every file that draws a conclusion has its columns', () => {
+  const root = new URL('../../../', import.meta.url);
+  const found = ['bench', 'results', 'charts']
+    .flatMap((folder) =>
+      readdirSync(new URL(folder, root), { recursive: true }).map((file) => `${folder}/${file}`),
+    )
+    .filter((file) => /(?<!\.test)\.ts$/.test(file))
+    .filter((file) => /import \{[^}]*\bconclude\b/.test(readFileSync(new URL(file, root), 'utf8')));
+  expect(found.sort()).toEqual(Object.keys(concluders).sort());
 });

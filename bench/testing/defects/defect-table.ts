@@ -1,24 +1,31 @@
 // What a user needs from each command when the store has a defect. A cell follows from that need and never from what
 // the code does, so a cell that is not met is a bug in rkv. docs/reference/what-checks-see.md is the short version.
-import type { BenchCommandName } from '../../cli/bench-command.js';
 import type { LoadRole } from '../../config/client-groups.js';
 import type { Defect } from './defects.js';
 
 type Covering<Key extends string, Table extends Record<Key, string>> = Table[Key];
 
-/** The columns of each `rkv bench` command. A new command does not compile until it is listed here. */
-export type Command = Covering<
-  BenchCommandName,
-  Record<'run' | 'from' | 'replay', 'run'> & {
-    compare: 'compare in slices' | 'compare whole runs';
-    sweep: 'sweep';
-    search: 'search';
-    history: 'history';
-    // These draw no conclusion from a load.
-  } & Record<'trace' | 'runs' | 'show' | 'verify' | 'check' | 'list' | 'drivers', never>
->;
+/**
+ * The columns of each file that draws a conclusion. A test fails for a file that calls `conclude` and is not listed, so a
+ * new command or mode cannot go without its cells.
+ */
+export const concluders = {
+  'bench/judge/conclude-run.ts': ['run'],
+  'bench/experiments/compare/compare-sides.ts': ['compare in slices', 'compare whole runs'],
+  'bench/experiments/suite/conclude-suite.ts': ['compare a suite'],
+  'bench/experiments/sweep/analyze-sweep.ts': ['sweep'],
+  'bench/experiments/search/conclude-search.ts': ['search'],
+  'bench/experiments/trend/history.ts': ['history'],
+  // These only pass on the conclusions above, or judge no load.
+  'bench/experiments/compare-command/measure-comparison.ts': [],
+  'bench/experiments/redis-benchmark-suite.ts': [],
+  'bench/cli/verify-command.ts': [],
+  'results/text/run-report.ts': [],
+} as const;
 
-/** The same for what a load can do. Idle connections return nothing that could be judged. */
+export type Command = (typeof concluders)[keyof typeof concluders][number];
+
+/** A new role of a load does not compile until it is listed here. Idle connections return nothing that could be judged. */
 export type LoadKind = Covering<
   LoadRole,
   { requests: 'plain' | 'groups' | 'custom driver'; produce: 'delivery'; consume: 'delivery'; idle: never }
@@ -31,6 +38,8 @@ export type Cell =
   | 'named'
   /** The exit code is 0, and nothing is named. */
   | 'quiet'
+  /** The command does not take this load. */
+  | 'refused'
   /** As `quiet`, because the command has no evidence. */
   | { readonly unseen: string };
 
@@ -45,14 +54,22 @@ interface Row {
   readonly loads: Readonly<Record<LoadKind, Cells | string>>;
 }
 
-/** Both methods of `compare` must agree. */
+/** Both methods of `compare`, and its suites, must agree. */
 function cells({ compare, ...others }: Omit<Cells, `compare ${string}`> & { compare: Cell }): Cells {
-  return { ...others, 'compare in slices': compare, 'compare whole runs': compare };
+  return {
+    ...others,
+    'compare in slices': compare,
+    'compare whole runs': compare,
+    'compare a suite': compare,
+  };
 }
 
 /** Groups and custom drivers must get everything that a plain load with a built-in driver gets. */
 function under(requests: Cells | string, delivery: Cells | string = requests): Row['loads'] {
-  return { plain: requests, groups: requests, 'custom driver': requests, delivery };
+  // Messages would arrive between the slices of a suite.
+  const ofDelivery =
+    typeof delivery === 'string' ? delivery : { ...delivery, 'compare a suite': 'refused' as const };
+  return { plain: requests, groups: requests, 'custom driver': requests, delivery: ofDelivery };
 }
 
 const needsVerify = { unseen: 'The values have the right size, and only `--verify` looks into them.' };

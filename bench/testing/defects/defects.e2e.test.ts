@@ -2,6 +2,7 @@
 // data once more with --verify. Those results then go to the analysis of every command.
 import { describe, test } from 'vitest';
 import type { Results } from '../../../results/schema.js';
+import { sliceObstacle } from '../../experiments/paired/slice-obstacle.js';
 import { prepareRun } from '../../run/prepare-run.js';
 import { analyses, type Evidence } from './analyses.js';
 import { type Command, defectTable, type LoadKind } from './defect-table.js';
@@ -21,7 +22,7 @@ async function evidenceOf(experiment: Experiment): Promise<Evidence> {
   return {
     healthy: steadyRuns(healthy, 'no defect', healthy),
     tested: steadyRuns(tested, experiment.defect, healthy),
-    plan: (await prepareRun(configOf(experiment), {})).plan,
+    prepared: await prepareRun(configOf(experiment), {}),
   };
 }
 
@@ -39,6 +40,12 @@ describe.each(loadKinds)('%s', { concurrent: true, skip: process.platform !== 'l
         const evidence = await evidenceOf({ defect, load, isVerified });
         for (const command of Object.keys(cells) as Command[]) {
           if (command === 'run' && needsVerify && !isVerified) continue;
+          if (cells[command] === 'refused') {
+            expect.soft(sliceObstacle([evidence.prepared])?.canBeOverruled).toBe(false);
+            continue;
+          }
+          // A suite refuses --verify too.
+          if (command === 'compare a suite' && isVerified) continue;
           // What --verify finds in a run counts in every series.
           const cell = isVerified ? cells.run : cells[command];
           for (const { conclusion, objections } of await analyses[command](evidence)) {

@@ -1,0 +1,55 @@
+// What an estimator tells the judge. Whole runs and slices need different statistics, but get the same judgement.
+import type { Results } from '../../../results/schema.js';
+import { comparableValue, type Metric, metricValue } from '../../statistics/index.js';
+import type { MetricComparison, Side } from './comparison.js';
+import type { Margins } from './own-cost.js';
+
+export interface Estimate {
+  readonly metric: Metric;
+  readonly row: Omit<MetricComparison, 'metric' | 'outcome' | 'reason' | 'isExcused' | 'undecided'>;
+  readonly margins: Margins;
+  /** Whether the interval is beyond the margins, within them, or neither. */
+  readonly state: 'failed' | 'passed' | 'open';
+  /** The estimator's own reasons why the metric cannot pass. */
+  readonly doubt: {
+    /** There are too few runs for any result. */
+    readonly ofDesign?: string | undefined;
+    /** A run lacks the value, so the side cannot count as better either. */
+    readonly ofValues?: string | undefined;
+    /** The method may misjudge this store. */
+    readonly ofMethod?: string | undefined;
+  };
+  /** What would decide an open metric, as text or as numbers. */
+  readonly advice?: string;
+  readonly undecided?: MetricComparison['undecided'];
+}
+
+/** Estimates the effects of one side. A metric is left out if a side has no positive value of it. */
+export type Estimator = (metrics: readonly Metric[]) => Estimate[];
+
+/** Returns the metrics that are compared as ratios, which are all but the error rates. */
+export function ratioMetrics(metrics: readonly Metric[]): Metric[] {
+  return metrics.filter(({ statistic }) => statistic !== 'errors');
+}
+
+/** Percentiles are recorded in steps of 1 µs or 0.1%, whichever is larger, so smaller differences are invisible. */
+export function resolutionOf({ statistic }: Metric, valueMs: number): number {
+  return statistic.startsWith('p') ? Math.max(0.001, 0.001 / valueMs) : 0;
+}
+
+/** Describes a run that has no positive value of the metric, or returns undefined. */
+export function missingValue(a: Side, b: Side, metric: Metric): string | undefined {
+  const results = [...b.runs, ...a.runs].find((run) => Number.isNaN(logarithmOf(run, metric)));
+  if (results === undefined) return undefined;
+  const value = metricValue(results, metric);
+  const run = `run ${results.run.id}`;
+  if (typeof value === 'string') return `${run}: ${value}`;
+  return value === undefined ? `${run} has no samples of ${metric.name}` : `${metric.name} is 0 in ${run}`;
+}
+
+/** Returns the logarithm of the metric in a run, or NaN if the run has no positive value. */
+export function logarithmOf(run: Results, metric: Metric): number {
+  const value = metricValue(run, metric);
+  const positive = typeof value === 'number' ? comparableValue(value, metric) : 0;
+  return positive > 0 ? Math.log(positive) : Number.NaN;
+}

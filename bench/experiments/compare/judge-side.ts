@@ -1,0 +1,157 @@
+// Judges one side against its baseline, without side effects. Whole runs, slices and every load of a suite come here, and
+// differ only in their estimator. Every metric, error rate and flaw becomes one check, so nothing passes without evidence.
+import { ExitCode } from '../../../platform/exit-codes.js';
+import type { Check } from '../../../results/checks.js';
+import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+import { counted, percent } from '../../../results/format.js';
+import { type ComparisonClaim, comparisonBlocker, isDead, unusableReason } from '../../judge/evidence.js';
+import type { Metric } from '../../statistics/index.js';
+import { detailsOf } from '../series/clearly-worse.js';
+import { ownChecks } from '../series/own-checks.js';
+import { lessWork, workOf } from '../series/same-work.js';
+import { compareErrors, errorCounts, isErrorJump } from './compare-errors.js';
+import type { ComparisonRules, MetricComparison, Side } from './comparison.js';
+import { type Estimate, type Estimator, missingValue, ratioMetrics } from './estimate.js';
+import { ungatedChecks } from './ungated-checks.js';
+
+export interface SideRules extends ComparisonRules {
+  readonly gated: readonly Metric[];
+  /** These metrics get a row, but no check. */
+  readonly reported?: readonly Metric[] | undefined;
+  /** The confidence of the tests of error rates, if it is not `confidence`. */
+  readonly errorConfidence?: number;
+  /** The confidence of the search for regressions outside the gate. All sides or loads share its error rate. */
+  readonly ungatedConfidence: number;
+}
+
+export interface JudgedSide {
+  readonly rows: readonly MetricComparison[];
+  /** The checks that do not depend on speed: those of the runs, and whether both sides did the same work. */
+  readonly outright: readonly Check[];
+  /** One check for each gated metric, and for each error rate. */
+  readonly gate: readonly Check[];
+  /** A failed check that is not required for everything outside the gate that is clearly worse. */
+  readonly ungated: readonly Check[];
+}
+
+export function judgeSide(base: Side, side: Side, estimator: Estimator, rules: SideRules): JudgedSide {
+  const { gated, reported = [] } = rules;
+  const unusable = sideFlaw(side) ?? sideFlaw(base);
+  const flaw = shortfallOf(base, side, gated) ?? unusable;
+  const rowsOf = (metrics: readonly Metric[]): MetricComparison[] =>
+    estimator(ratioMetrics(metrics)).map((estimate) => rowOf(estimate, [base, side], flaw));
+  const gatedRows = [...rowsOf(gated), ...errorRows(base, side, rules, unusable)];
+  const requested = gated.map(({ name }) => name);
+  const names = new Set([...requested, 'errors', ...gatedRows.map(({ metric }) => metric)]);
+  const gate = [...names].map((name) => {
+    const metric = gated.find((one) => one.name === name);
+    const row = gatedRows.find((one) => one.metric === name);
+    return required({
+      name: `${name} of ${side.label}`,
+      outcome: row?.outcome ?? 'inconclusive',
+      reason: row?.reason ?? (metric && missingValue(base, side, metric)) ?? 'no operation was measured',
+      // A measured regression that a flaw may explain must not slip through a gate without --strict.
+      ...(row?.isExcused && { exitCode: ExitCode.inconclusive }),
+    });
+  });
+  // An error rate that nobody asked for is listed only if there were errors.
+  const listed = gatedRows.filter((row) => requested.includes(row.metric) || row.a + row.b > 0);
+  const position = ({ metric }: MetricComparison): number => [...requested, metric].indexOf(metric);
+  // Whatever else is worse in a side that fails is mostly a consequence.
+  const hasFailed = gatedRows.some(({ outcome }) => outcome === 'failed');
+  const details = { reference: base.runs.map(detailsOf), side: side.runs.map(detailsOf), label: side.label };
+  return {
+    rows: [
+      ...listed.sort((one, other) => position(one) - position(other)),
+      ...rowsOf(reported).map((row) => ({ ...row, isGated: false as const })),
+    ],
+    outright: outrightChecks(base, side, gated),
+    gate,
+    ungated: hasFailed ? [] : ungatedChecks(details, { ...rules, confidence: rules.ungatedConfidence }),
+  };
+}
+
+/** Turns an interval into an outcome. A flaw of the runs blocks an outcome only if it could have produced it. */
+function rowOf(
+  { metric, row: measured, state, margins, doubt, advice, undecided }: Estimate,
+  [base, side]: readonly [Side, Side],
+  flaw: string | undefined,
+): MetricComparison {
+  const blocker = (is: ComparisonClaim['is'], tolerance: number): string | undefined =>
+    comparisonBlocker(base.runs, side.runs, {
+      metric,
+      is,
+      sizes: { baseline: measured.a, candidate: measured.b, tolerance },
+    });
+  const unfit = flaw ?? doubt.ofValues;
+  const isUnproven = measured.finding === 'better' && (unfit ?? blocker('better', 0)) !== undefined;
+  const row = { metric: metric.name, ...measured, ...(isUnproven && { finding: 'unknown' as const }) };
+  const { effect, interval } = measured.undisturbed ?? measured;
+  const change = `${formatChange(effect)} (${formatChangeInterval(interval) ?? 'no interval'})${measured.undisturbed ? " without the machine's delays" : ''}`;
+  const { failsAbove, passesUpTo } = margins;
+  if (state === 'failed') {
+    const reason = `worse, ${change}${failsAbove === 0 ? '' : `, beyond the tolerance of ${percent(failsAbove)}`}`;
+    const excuse = blocker('worse', failsAbove);
+    if (excuse === undefined) return { ...row, outcome: 'failed', reason };
+    return { ...row, outcome: 'inconclusive', reason: `${reason}, but ${excuse}`, isExcused: true };
+  }
+  const obstacle = doubt.ofDesign ?? unfit ?? doubt.ofMethod ?? blocker('no worse', passesUpTo);
+  if (obstacle !== undefined) return { ...row, outcome: 'inconclusive', reason: obstacle };
+  const regression = `a regression above ${percent(passesUpTo)}`;
+  if (state === 'passed') return { ...row, outcome: 'passed', reason: `${change} rules out ${regression}` };
+  const reason = `${change} does not rule out ${regression}${advice ? `; ${advice}` : ''}`;
+  return { ...row, outcome: 'inconclusive', reason, ...(undecided && { undecided }) };
+}
+
+/**
+ * Compares the total error rate and the requested per-operation error rates. Any other operation is included
+ * if its error rate rose sharply, because a rare operation can break completely without changing the total
+ * much.
+ */
+function errorRows(a: Side, b: Side, rules: SideRules, flaw: string | undefined): MetricComparison[] {
+  const confidence = rules.errorConfidence ?? rules.confidence;
+  const requested = rules.gated
+    .filter(({ statistic }) => statistic === 'errors')
+    .map(({ operation }) => operation);
+  const operations = new Set(b.runs.flatMap((run) => Object.keys(run.operations)));
+  return [null, ...operations].flatMap((operation) => {
+    const counts = { a: errorCounts(a.runs, operation), b: errorCounts(b.runs, operation) };
+    const isWanted = operation === null || requested.includes(operation);
+    if (!isWanted && !(operations.size > 1 && isErrorJump(counts.a, counts.b, confidence))) return [];
+    if (counts.a.attempted === 0 || counts.b.attempted === 0) return [];
+    const metric = operation === null ? 'errors' : `${operation}.errors`;
+    const row = compareErrors({ metric, ...counts }, { ...rules, confidence });
+    return row.outcome === 'passed' && flaw !== undefined
+      ? { ...row, outcome: 'inconclusive', reason: flaw }
+      : row;
+  });
+}
+
+export function outrightChecks(a: Side, b: Side, gated: readonly Metric[]): Check[] {
+  const failed = (reason: string): Check[] => [required({ name: b.label, outcome: 'failed', reason })];
+  if (b.runs.length > 0 && b.runs.every(isDead))
+    return failed(`every operation failed in ${counted(b.runs.length, 'run')}`);
+  const shortfall = shortfallOf(a, b, gated);
+  return [
+    ...ownChecks(a.runs, b.runs).map((check) => required({ ...check, name: `${check.name} of ${b.label}` })),
+    ...(shortfall === undefined ? [] : failed(shortfall)),
+  ];
+}
+
+/** Says how `b` returned less than `a`. A gate on the hit ratio leaves the misses to its tolerance. */
+function shortfallOf(a: Side, b: Side, gated: readonly Metric[]): string | undefined {
+  const allowsMisses = gated.some(({ statistic }) => statistic === 'hit_ratio');
+  const less = lessWork(a.runs.map(workOf), b.runs.map(workOf), { allowsMisses });
+  return less && `returned less than ${a.label}, so its speed does not count: ${less}`;
+}
+
+/** Says why no comparison can build on the side's runs, or returns undefined. */
+export function sideFlaw({ label, runs, unreadable = [] }: Side): string | undefined {
+  if (unreadable.length > 0) return `cannot read ${unreadable[0]}; repeat that run or remove its folder`;
+  if (runs.length === 0) return `${label} has no runs`;
+  return unusableReason(runs);
+}
+
+export function required(check: Omit<Check, 'kind' | 'required'>): Check {
+  return { kind: 'comparison', ...check, required: true };
+}

@@ -1,0 +1,43 @@
+// Sums up the runs of one load on one store, without side effects.
+import { unusableReason } from '../../judge/evidence.js';
+import { isHigherBetter, mean, wholeRunMetric } from '../../statistics/index.js';
+import { errorCounts } from '../compare/compare-errors.js';
+import { sliceValue } from '../paired/estimate-effect.js';
+import { isCpu } from '../paired/spinning-store.js';
+import { withoutBusyFlaw } from '../series/busy-client.js';
+import { byPair, type Judgement, type LoadPairs, withoutSamples } from './judgement.js';
+import type { SuiteLoad } from './plan-suite.js';
+
+/** A store by itself is measured this many times. */
+const singleRuns = 3;
+
+/** Speed comes from the long slices, which are uninterrupted. */
+export function judgeSingle(load: SuiteLoad, pairs: LoadPairs): Judgement {
+  const all = [...pairs.values()].map(({ runs }) => runs[0]!.results);
+  const unusable = unusableReason(all);
+  if (unusable !== undefined) return withoutSamples('broken', unusable, all.length);
+  const shown =
+    load.metrics ?? (['store_cpu_us_per_op', 'rate', 'p50'] as const).map((name) => wholeRunMetric(name));
+  const metrics = shown.flatMap((metric) => {
+    const values = new Map(
+      [...pairs].map(([round, { runs }]) => {
+        const run = runs[0]!;
+        return [round, [sliceValue(isCpu(metric) ? run : { ...run, short: run.long ?? run.short }, metric)]];
+      }),
+    );
+    const logs = [...values.values()].flat().map(Math.log).filter(Number.isFinite);
+    if (logs.length === 0) return [];
+    return { metric: metric.name, values: [Math.exp(mean(logs))], pairValues: byPair(values) };
+  });
+  const { failed } = errorCounts(all, null);
+  const isSaturated =
+    all.every((results) => withoutBusyFlaw(results) !== results) && shown.some(isHigherBetter);
+  const reason = failed > 0 ? `${failed} operations failed` : isSaturated && 'rkv limited the throughput';
+  const { outlook } = withoutSamples('measured', undefined, all.length);
+  return {
+    state: 'measured',
+    metrics,
+    ...(reason && { reason }),
+    outlook: all.length < singleRuns ? outlook : { ...outlook, state: 'passed' },
+  };
+}

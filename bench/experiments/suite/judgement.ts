@@ -1,0 +1,95 @@
+// What is known about one load, or about the mean over the loads, after some pairs.
+import type { Check } from '../../../results/checks.js';
+import { oneLine } from '../../../results/format.js';
+import type { LoadReport, SuiteMetric } from '../../../results/suite.js';
+import { regressionOf } from '../../../results/suite-text.js';
+import { type Decision, pairsMin } from '../../statistics/paired/decide-effect.js';
+import type { Subject } from '../compare/comparison-gate.js';
+import type { PairedEffect } from '../paired/estimate-effect.js';
+import type { Pair } from '../paired/measure-pair.js';
+import type { Outlook } from './decide-loads.js';
+
+export interface SuiteRules {
+  readonly confidence: number;
+  /** The tolerance of every load that has none of its own. */
+  readonly tolerance: number | undefined;
+  readonly overallTolerance: number | undefined;
+  readonly subject: Subject;
+  readonly loadCount: number;
+  /** The number of gated metrics of all loads. */
+  readonly tests: number;
+}
+
+/** A load's pairs, by their number in the suite. A pair that did not measure the load has no entry. */
+export type LoadPairs = ReadonlyMap<number, Pair>;
+
+export interface Judgement extends Pick<LoadReport, 'state' | 'reason' | 'metrics'> {
+  readonly outlook: Outlook;
+  /** The effects on the gated metrics, if the load has all of them. */
+  readonly effects?: readonly (PairedEffect & { readonly isBackstop: boolean })[];
+  /** What is clearly worse, but not gated. */
+  readonly ungated?: readonly Check[];
+  readonly wantsLongSlice?: boolean;
+  /** Set if the load must not slip through a gate without --strict, although it did not fail. */
+  readonly isBlocking?: boolean;
+}
+
+/** Without a reason, more pairs are needed. With one, the load is finished. */
+export function withoutSamples(state: LoadReport['state'], reason?: string, pairs = 0): Judgement {
+  const never = Number.POSITIVE_INFINITY;
+  const progress = reason === undefined ? 'open' : state === 'broken' ? 'failed' : 'stuck';
+  return {
+    state,
+    ...(reason !== undefined && { reason: reasonText(reason) }),
+    metrics: [],
+    outlook: { state: progress, pairs, pairsToFail: never, pairsToPass: never },
+    isBlocking: state === 'undecided' && reason !== undefined,
+  };
+}
+
+/** The runs of a suite have no folders, so their names mean nothing to the reader. */
+export function reasonText(reason: string): string {
+  return oneLine(reason.replace(/in run \S+, /, ''), 300);
+}
+
+/** Returns one entry for each pair of the suite, up to the last one that has values. */
+export function byPair(values: ReadonlyMap<number, readonly number[]>): SuiteMetric['pairValues'] {
+  return Array.from({ length: Math.max(0, ...values.keys()) }, (_, index) => {
+    const own = values.get(index + 1);
+    return own?.every((value) => value > 0) ? own.map((value) => Number(value.toPrecision(6))) : null;
+  });
+}
+
+type Change = Pick<PairedEffect, 'interval'> & { readonly effect: number };
+
+export function changeReport(
+  measured: Change,
+  undisturbed: Change | undefined,
+  { state, summary }: Decision,
+): NonNullable<SuiteMetric['change']> {
+  const shown = ({ effect, interval }: Change) => ({
+    effect,
+    interval: summary.count >= pairsMin && Number.isFinite(interval.low + interval.high) ? interval : null,
+  });
+  const outcome = state === 'passed' || state === 'failed' ? state : 'inconclusive';
+  return { ...shown(measured), outcome, ...(undisturbed && { undisturbed: shown(undisturbed) }) };
+}
+
+/** Sorts by outcome, and then by size. Of metrics that passed, the first stays in front unless a later one is clearly worse. */
+export function worstFirst(metrics: readonly SuiteMetric[]): SuiteMetric[] {
+  const rankOf = ({ change }: SuiteMetric): number =>
+    ['failed', 'inconclusive', 'passed'].indexOf(change!.outcome);
+  const sizeOf = (one: SuiteMetric): number => {
+    const { effect, interval } = one.change!.undisturbed ?? one.change!;
+    if (one.change!.outcome !== 'passed' || one === metrics[0]) return regressionOf(one.metric, effect);
+    const ends = interval === null ? [] : [interval.low, interval.high];
+    const least = Math.min(...ends.map((end) => regressionOf(one.metric, end)));
+    return least > 0 ? least : Number.MIN_SAFE_INTEGER;
+  };
+  return metrics.toSorted((a, b) => rankOf(a) - rankOf(b) || sizeOf(b) - sizeOf(a));
+}
+
+/** A side is better if its first metric has improved significantly, and by more than the tolerance. */
+export function isBetter({ decision, rules }: Pick<PairedEffect, 'decision' | 'rules'>): boolean {
+  return decision.interval.high < 0 && decision.summary.mean < -rules.passesUpTo;
+}

@@ -1,0 +1,113 @@
+// Words the first line of a suite's report. It claims only what was shown.
+import type { Check } from '../../../results/checks.js';
+import { counted, percent } from '../../../results/format.js';
+import type { LoadReport, OverallReport, SuiteMetric, SuiteReport } from '../../../results/suite.js';
+import { regressionOf } from '../../../results/suite-text.js';
+import { defaultMargin } from '../compare/comparison.js';
+import type { SuiteRules } from './judgement.js';
+
+interface Findings
+  extends Pick<SuiteReport, 'overall' | 'loads'>,
+    Pick<SuiteRules, 'tolerance' | 'overallTolerance'> {
+  readonly labels: readonly string[];
+  readonly checks: readonly Check[];
+  readonly isInterrupted: boolean;
+}
+
+/** Fewer failed loads than this explain the overall change by themselves. */
+const togetherMin = 5;
+
+export function suiteHeadline(findings: Findings): string {
+  const { loads, checks, isInterrupted } = findings;
+  const skipped = count(loads, 'skipped');
+  const answer = skipped === loads.length ? 'INCONCLUSIVE: every load was skipped' : answerOf(findings);
+  const [worse, ...others] = checks.filter(({ required, outcome }) => !required && outcome === 'failed');
+  return [
+    answer,
+    skipped > 0 && skipped < loads.length && `; ${skipped} skipped`,
+    worse && `; not gated, and worse: ${worse.name}${others.length > 0 ? ` and ${others.length} more` : ''}`,
+    isInterrupted && ' (interrupted)',
+  ]
+    .filter(Boolean)
+    .join('');
+}
+
+function answerOf(findings: Findings): string {
+  const { loads, overall, overallTolerance, labels } = findings;
+  const [base, side] = labels;
+  const [failed, undecided] = [count(loads, 'broken', 'worse'), count(loads, 'undecided')];
+  const all = counted(loads.length - count(loads, 'skipped'), 'load');
+  const better = count(loads, 'better') > 0 ? `, and better in ${count(loads, 'better')}` : '';
+  const open = undecided > 0 ? `; ${undecided} undecided` : '';
+  const gated = overallTolerance === undefined ? undefined : (overall?.state ?? 'undecided');
+  if (gated === 'worse') {
+    const also = failed > 0 ? `, and fails in ${failed} of ${all}` : '';
+    return `FAILED: ${side} is ${sizeText(overall!)} worse than ${base} overall (${percent(overallTolerance!)} is allowed)${also}`;
+  }
+  if (failed > 0) {
+    const verb = side === undefined ? `${base} failed` : `${side} is worse than ${base}`;
+    const together =
+      overall?.state === 'worse' && failed >= togetherMin ? ` by ${sizeText(overall)} overall and` : '';
+    return `FAILED: ${verb}${together} in ${failed} of ${all}${better}${open}`;
+  }
+  if (undecided > 0)
+    return `INCONCLUSIVE: ${undecided} of ${all} ${undecided === 1 ? 'is' : 'are'} undecided${gated === 'undecided' ? ', and so is the overall change' : ''}`;
+  if (gated === 'undecided') return `INCONCLUSIVE: ${all} passed, but the overall change is undecided`;
+  if (side === undefined) return `COMPLETED: measured ${all} on ${base}`;
+  return `PASSED: ${passText(findings)}${better.replace(', and', '; it is')}`;
+}
+
+/** Where CPU time decides, throughput may have passed with a looser bound than the tolerance. */
+function passText({
+  loads,
+  overall,
+  labels: [base, side],
+  tolerance = defaultMargin,
+  overallTolerance,
+}: Findings): string {
+  const measured = loads.filter(({ state }) => state !== 'skipped');
+  const accepted = measured.filter((load) => (load.tolerance ?? 0) > tolerance);
+  const usual = measured.filter((load) => !accepted.includes(load));
+  if (usual.length === 0)
+    return `${side} is within the tolerances against ${base} in ${counted(measured.length, 'load')}`;
+  const scope = `in ${counted(usual.length, 'load')}${overallTolerance === undefined ? '' : ` and ${percent(overallTolerance)} overall`}`;
+  const rest =
+    accepted.length > 0
+      ? `; ${accepted.length} within ${accepted.length === 1 ? 'its own tolerance' : 'their own tolerances'}`
+      : '';
+  const loose = looseBound(usual, tolerance);
+  const looseOverall =
+    overall && overallTolerance !== undefined ? looseBound([overall], overallTolerance) : undefined;
+  const widest = loose ?? looseOverall;
+  if (widest === undefined)
+    return `${side} is at most ${percent(tolerance)} worse than ${base} ${scope}${rest}`;
+  const speed = widest.metric === 'rate' ? 'less throughput' : 'higher latency';
+  const inLoads = percent(loose?.share ?? tolerance);
+  const inAll =
+    overallTolerance === undefined ? '' : ` (${percent(looseOverall?.share ?? overallTolerance)} overall)`;
+  return `${side} costs at most ${percent(tolerance)} more than ${base} ${scope}, with at most ${inLoads} ${speed}${inAll}${rest}`;
+}
+
+/** Returns the largest regression that an interval leaves open, rounded up, if that is beyond the tolerance. */
+function looseBound(some: readonly Pick<LoadReport, 'metrics'>[], tolerance: number) {
+  const [widest] = some
+    .flatMap(({ metrics }) => metrics.map((one) => ({ metric: one.metric, share: boundOf(one) })))
+    .sort((a, b) => b.share - a.share);
+  if (widest === undefined || widest.share <= tolerance) return undefined;
+  const step = widest.share < 0.1 ? 1000 : 100;
+  return { ...widest, share: Math.ceil(widest.share * step) / step };
+}
+
+function boundOf({ metric, change }: SuiteMetric): number {
+  const { low = 0, high = 0 } = (change?.undisturbed ?? change)?.interval ?? {};
+  return Math.max(regressionOf(metric, low), regressionOf(metric, high));
+}
+
+function sizeText({ metrics: [worst] }: OverallReport): string {
+  const { effect } = worst!.change!.undisturbed ?? worst!.change!;
+  return percent(Number(Math.abs(effect).toPrecision(2)));
+}
+
+function count(loads: readonly LoadReport[], ...states: LoadReport['state'][]): number {
+  return loads.filter(({ state }) => states.includes(state)).length;
+}

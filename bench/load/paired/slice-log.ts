@@ -1,0 +1,71 @@
+// Records each slice of a load on its thread, so that the time which the machine took from it can be left out later.
+import { openSync, readSync } from 'node:fs';
+import { monotonicUs } from '../load-loop.js';
+
+/** A slice that spans two report windows has one record in each. */
+export interface SliceRecord {
+  /** The planned end on the load's own clock, which is the same for all sides in one round. */
+  readonly roundUs: number;
+  /** The start on the monotonic clock. */
+  readonly fromUs: number;
+  readonly elapsedUs: number;
+  /** The time in which the thread was ready to run, but waited for a core. */
+  readonly queuedUs: number;
+  readonly operations: number;
+}
+
+const fieldsPerRecord = 5;
+
+export class SliceLog {
+  /** The operations that a closed loop has started in the current slice. */
+  operations = 0;
+  /** Plain numbers are much quicker to send to another thread than objects. */
+  #numbers: number[] = [];
+  #roundUs = 0;
+  #fromUs = 0;
+  #queuedUs = 0;
+
+  /** The wait is read inside the elapsed time, because a thread often loses its core in a system call. */
+  begin(roundUs = this.#roundUs): void {
+    this.#roundUs = roundUs;
+    this.#fromUs = monotonicUs();
+    this.#queuedUs = readQueuedUs();
+  }
+
+  end(): void {
+    const queuedUs = readQueuedUs() - this.#queuedUs;
+    this.#numbers.push(this.#roundUs, this.#fromUs, monotonicUs() - this.#fromUs, queuedUs, this.operations);
+    this.operations = 0;
+  }
+
+  /** Returns the slices since the last call, for `sliceRecords`. */
+  take(): number[] {
+    return this.#numbers.splice(0);
+  }
+}
+
+export function sliceRecords(numbers: readonly number[]): SliceRecord[] {
+  return Array.from({ length: numbers.length / fieldsPerRecord }, (_, index) => {
+    const [roundUs = 0, fromUs = 0, elapsedUs = 0, queuedUs = 0, operations = 0] = numbers.slice(
+      index * fieldsPerRecord,
+      (index + 1) * fieldsPerRecord,
+    );
+    return { roundUs, fromUs, elapsedUs, queuedUs, operations };
+  });
+}
+
+/** This thread's scheduler statistics, or null if the system has none. Node.js closes the file when the thread exits. */
+let schedule: number | null | undefined;
+const text = Buffer.alloc(128);
+
+function readQueuedUs(): number {
+  if (schedule === null) return 0;
+  try {
+    schedule ??= openSync('/proc/thread-self/schedstat', 'r');
+    const length = readSync(schedule, text, 0, text.length, 0);
+    return Number.parseInt(text.toString('latin1', text.indexOf(' '), length), 10) / 1000;
+  } catch {
+    schedule = null;
+    return 0;
+  }
+}

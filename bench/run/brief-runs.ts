@@ -1,0 +1,156 @@
+// Makes the brief runs in slices of which a suite consists, on a store that outlives them. The first run loads the data, and
+// later ones share it. A brief run has no files, faults, verification or readings of the machine, and its caller has checked
+// its plan.
+import type { BenchPlan } from '../config/bench-plan.js';
+import { withDriverFlaws } from '../judge/judge-driver.js';
+import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
+import { plannedMs } from '../load/load-plan.js';
+import { type LoadHost, LoadThreads } from '../load/load-threads.js';
+import { versionFacts } from '../load/resource-probe.js';
+import { threadPlans } from '../load/thread-plans.js';
+import { StoreProbe } from '../stores/probes/store-probe.js';
+import type { StartedStore } from '../stores/started-store.js';
+import { probedPlan, type RunOutcome } from './measured-run.js';
+import { type RunBenchOptions, servedPlan } from './run-bench.js';
+import { RunCollector } from './run-collector.js';
+import { noFiles } from './run-files.js';
+import { resultsOf } from './run-results.js';
+import { RunSessions } from './run-sessions.js';
+import { RunData } from './store-data/run-data.js';
+import { warmUpServers } from './warm-up-servers.js';
+
+/** What a run asks the store. Each question takes about as long as a brief load, and that for the size much longer. */
+export type StoreQuestions = 'nothing' | 'statistics' | 'statistics and size';
+
+export class BriefRuns {
+  /** How long the setup and the preload took, once they have succeeded. */
+  fillMs: number | undefined;
+  readonly #store: StartedStore | undefined;
+  #data: RunData | undefined;
+  #sessions: RunSessions | undefined;
+
+  /** `store` is undefined unless rkv started it. */
+  constructor(store: StartedStore | undefined) {
+    this.#store = store;
+  }
+
+  /** Takes the place of `runBench`. Call `restore` after the last run, however it ended. */
+  async run(given: RunBenchOptions, asks: StoreQuestions): Promise<RunOutcome | undefined> {
+    const { found, signal, slices } = given;
+    const options = { ...given, plan: await servedPlan(given, this.#store) };
+    slices!.onStore(this.#store);
+    const probe = new StoreProbe({
+      plan: probedPlan(options.plan, slices!.host),
+      driver: found.reference,
+      started: this.#store,
+      asksStore: asks !== 'nothing',
+    });
+    if (asks === 'statistics and size') await probe.measureFresh();
+    this.#sessions ??= await this.#fill(options);
+    if (signal.aborted) return undefined;
+    return this.#measure(options, this.#sessions.on(slices!.host), probe).finally(() => probe.close());
+  }
+
+  /** Runs the cleanup and the teardown, and resolves with their problem if they have one. */
+  async restore(): Promise<string | undefined> {
+    const restored = await this.#data?.restore();
+    return restored?.cleanUp?.problem ?? restored?.teardownProblem;
+  }
+
+  async #fill({ plan, found, signal, note, slices, pause, onWrites }: RunBenchOptions): Promise<RunSessions> {
+    const sessions = new RunSessions(slices!.ownThreads);
+    const host = sessions.on(slices!.unmeasuredHost);
+    const context = { plan, found, driver: found.reference, host, signal, note };
+    this.#data = new RunData({
+      ...context,
+      skipsCommandCheck: true,
+      pause,
+      onWrites: (one) => onWrites?.(one),
+    });
+    await this.#data.announce();
+    await sessions.decideOrder(context, undefined);
+    const startedMs = performance.now();
+    await this.#data.fill();
+    this.fillMs = performance.now() - startedMs;
+    if (!signal.aborted) await warmUpServers(context);
+    return sessions;
+  }
+
+  async #measure(
+    options: RunBenchOptions,
+    host: LoadHost,
+    probe: StoreProbe,
+  ): Promise<RunOutcome | undefined> {
+    const { plan, found, signal } = options;
+    const collector = new RunCollector(plan, noFiles);
+    const threads = new LoadThreads({
+      plans: threadPlans(plan, found.reference),
+      events: { onWindow: (thread, window) => collector.add(thread, window), onSamples: () => {} },
+      host,
+    });
+    const stop = (): void => threads.stop();
+    try {
+      if (!(await openInTime(threads, signal))) return undefined;
+      await probe.open();
+      if (signal.aborted) return undefined;
+      signal.addEventListener('abort', stop, { once: true });
+      const measured = await measureLoad({ plan, signal, host, threads, collector, probe });
+      const versions = { ...versionFacts(), commit: null };
+      const results = resultsOf({
+        ...measured,
+        ...unused,
+        versions,
+        plan,
+        collector,
+        isInterrupted: signal.aborted && collector.endMs < plannedMs(plan),
+        description: this.#store?.description ?? `driver ${plan.driver}`,
+        store: probe.report(versions.rkv),
+        serversLost: this.#store?.lost ?? [],
+        slicedSides: host.sharedBy,
+      });
+      results.verdict = withDriverFlaws(results.verdict, [...this.#sessions!.crashes, ...measured.ends]);
+      return { results, folder: noFiles.folder };
+    } finally {
+      signal.removeEventListener('abort', stop);
+      await terminateInTime(threads);
+    }
+  }
+}
+
+const unused = {
+  id: noFiles.id,
+  hash: '',
+  strict: false,
+  isBrief: true,
+  machine: [],
+  faultOutcomes: [],
+  agents: undefined,
+  verification: undefined,
+  recorded: undefined,
+} as const;
+
+interface OpenLoad {
+  readonly plan: BenchPlan;
+  readonly signal: AbortSignal;
+  readonly host: LoadHost;
+  readonly threads: LoadThreads;
+  readonly collector: RunCollector;
+  readonly probe: StoreProbe;
+}
+
+async function measureLoad({ plan, signal, host, threads, collector, probe }: OpenLoad) {
+  // A sample would disturb a slice, and nothing reads it.
+  const generator = host.watch({ intervalMs: 60_000 + plannedMs(plan), onSample: () => {} });
+  const startedMs = performance.now();
+  const startedAtMs = threads.start();
+  generator.start(startedMs);
+  probe.start(startedMs, () => {});
+  collector.begin(startedMs);
+  const [finished] = await Promise.allSettled([finishInTime(threads, { signal, sharedBy: host.sharedBy })]);
+  collector.flush();
+  // The probes stop even if a thread died, or their timers would keep the process alive.
+  const [resources] = await Promise.all([generator.stop(), probe.stop()]);
+  if (finished.status === 'rejected') throw finished.reason;
+  await probe.measureFinal();
+  return { startedAtMs, ends: finished.value, resources };
+}
