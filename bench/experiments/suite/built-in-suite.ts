@@ -5,6 +5,8 @@ export interface LoadFacts {
   readonly keepsData?: boolean | undefined;
   /** The load asks for absent keys that sort between the preloaded ones. */
   readonly missesKeys?: boolean | undefined;
+  /** The preload sends its command this many times for key 1, in order. */
+  readonly batches?: number | undefined;
   /** The numbers of keys that the load may use: first that of its own generator, then larger ones. */
   readonly keyCounts?: readonly number[] | undefined;
 }

@@ -23,7 +23,7 @@ export function inheritLoad(
   // A named workload and client groups bring their own keys and preload, which inherited settings would override.
   if ('workload' in file.load || 'groups' in file.load)
     return { config: overlaid(file.top, file.load), isBuiltIn: false };
-  const { keepsData, missesKeys, keyCounts, ...load } = builtIn.load;
+  const { keepsData, missesKeys, keyCounts, batches, ...load } = builtIn.load;
   const hasOwnOperations = operationKeys.some((key) => key in file.load);
   const config = overlaid(
     without(builtIn.suite, ['loads']),
@@ -31,11 +31,12 @@ export function inheritLoad(
     without(load, ['metrics', ...(hasOwnOperations ? operationKeys : [])]),
     file.load,
   );
-  if (hasOwnOperations) return { config, isBuiltIn: false };
   const isKept = (key: string): boolean => Reflect.get(config, key) === load[key];
+  const data = { config, batches: isKept('preload') ? batches : undefined };
+  if (hasOwnOperations) return { ...data, isBuiltIn: false };
   const isBuiltIn = commandKeys.every(isKept);
   return {
-    config,
+    ...data,
     isBuiltIn,
     missesKeys,
     keepsData: isBuiltIn && keepsData,

@@ -8,6 +8,10 @@ import { keyRangeOf } from '../../config/key-range.js';
 import { isPaced } from '../../load/dispatch-load.js';
 import { commandText } from '../../workload/custom-commands/command-template.js';
 import type { SeriesRun } from '../series/series.js';
+import { batchesOf } from './batch-keys.js';
+
+/** The number of words that each member takes in a command that fills a collection. */
+const wordsPerMember = new Map(Object.entries({ lpush: 1, rpush: 1, sadd: 1, hset: 2, zadd: 2, geoadd: 3 }));
 
 export function loadShape({ plan }: SeriesRun): string {
   return groupPlans(plan)
@@ -23,10 +27,32 @@ function dataText({ keyGenerator, valueGenerator, operations, preload }: GroupPl
     );
   if (!uses('{') && !uses('__')) return 'no generated keys';
   const counts = operations.map((one) => keyRangeOf(one.keyGenerator ?? keyGenerator)?.count ?? Number.NaN);
-  const count = keyGenerator[0] === 'constant' ? 1 : Math.max(...counts);
+  const count = (keyGenerator[0] === 'constant' ? 1 : Math.max(...counts)) * keysPerRecord(preload);
   const keys = count === 1 ? '1 key' : `${Number.isFinite(count) ? formatCount(count) : 'unbounded'} keys`;
+  const members = preload === undefined ? 0 : membersOf(preload);
+  if (members > 1) return `${keys} of ${formatCount(members)} members`;
   const [kind, size] = operations[0]?.valueGenerator ?? valueGenerator;
   return kind === 'fixed_bin' && uses('{value}') ? `${keys} of ${formatBytes(Number(size))}` : keys;
+}
+
+/** A preload with MSET writes several keys for each generated one. */
+function keysPerRecord(preload: GroupPlan['preload']): number {
+  const [name, ...words] = preload?.command?.commands[0] ?? [];
+  return String(name).toLowerCase() === 'mset' ? Math.ceil(words.length / 2) : 1;
+}
+
+/** Counts the members that the preload adds to the first collection that it names. */
+function membersOf({ command, keyGenerator }: NonNullable<GroupPlan['preload']>): number {
+  const added = (command?.commands ?? []).flatMap(([name, key, ...words]) => {
+    const lowerName = String(name).toLowerCase();
+    const count =
+      lowerName === 'xadd'
+        ? 1
+        : Math.floor(words.length / (wordsPerMember.get(lowerName) ?? Number.POSITIVE_INFINITY));
+    return count > 0 ? [{ key: String(key), count }] : [];
+  });
+  const perBatch = added.reduce((sum, { key, count }) => sum + (key === added[0]!.key ? count : 0), 0);
+  return perBatch * batchesOf(keyGenerator);
 }
 
 function clientsText({
@@ -38,5 +64,6 @@ function clientsText({
 }: GroupPlan) {
   const depth = Math.round(concurrentWorkers / (connectionsPerServer * threads));
   const isPipelined = ['redis', 'rkv', 'memcached'].includes(driver) && connections === 'shared' && depth > 1;
-  return isPipelined ? `pipeline ${depth}` : counted(concurrentWorkers, 'worker');
+  if (!isPipelined) return counted(concurrentWorkers, 'worker');
+  return `${connectionsPerServer > 1 ? `${connectionsPerServer} connections, ` : ''}pipeline ${depth}`;
 }

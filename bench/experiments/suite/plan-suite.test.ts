@@ -185,7 +185,7 @@ test('a file changes, adds and excludes loads of a built-in suite', async () => 
 
 test.for<object>([
   { loads: { eval: sending('FLUSHALL') } },
-  { loads: { eval: { command: [['FLUSHALL']] } } },
+  { loads: { eval: { command: [['a', 'FLUSHALL']] } } },
   { loads: { eval: { commands: { a: 'FLUSHALL' } } } },
   { loads: { eval: { groups: { g: sending('FLUSHALL') } } } },
   { loads: { eval: { preload: { command: 'SET users {key}' } } } },
@@ -202,10 +202,7 @@ test('only an unchanged load of kv is skipped if the driver lacks its operation'
   withFolder(async (folder) => {
     const driver = join(folder, 'driver.mjs');
     const open = "open: () => ({ run: () => ({ kind: 'ok' }) })";
-    await writeFile(
-      driver,
-      `export default { name: 'd', operations: ['get', 'put'], ${open} };`,
-    );
+    await writeFile(driver, `export default { name: 'd', operations: ['get', 'put'], ${open} };`);
     const flags = { store: undefined, driver, load: ['update,delete-missing'] };
     const { skipped } = await planOf({ extends: 'kv', loads: { 'delete-missing': { workers: 2 } } }, flags);
     expect(skipped).toEqual([{ name: 'delete-missing', reason: 'the driver has no delete' }]);

@@ -20,6 +20,8 @@ import type { Tolerances } from '../compare/tolerances.js';
 import { sliceObstacle } from '../paired/slice-obstacle.js';
 import { slicedDurationsMs, sliceMsMin } from '../paired/timetable.js';
 import { ArgumentReader } from '../read-arguments.js';
+import { batchKeys } from './batch-keys.js';
+import type { LoadFacts } from './built-in-suite.js';
 import { operationKeys } from './inherit-load.js';
 import { isolateLoad } from './isolate-load.js';
 import { isBuiltInSuite, readSuite, type WrittenLoad, type WrittenSuite } from './read-suite.js';
@@ -164,10 +166,12 @@ async function lackingOperation(
   config: BenchConfigInput,
   { found }: PlannedSide,
 ): Promise<string | undefined> {
+  if (found.driver.operations === undefined) return undefined;
   const { plan } = await prepareRun(config, { driver: 'redis' });
-  return operationsOf(plan)
-    .flatMap((one) => askedOf(one))
-    .find((name) => found.driver.operations?.includes(name) === false);
+  return [
+    ...operationsOf(plan).flatMap((operation) => askedOf(operation)),
+    ...(config.preload ? ['put'] : []),
+  ].find((name) => found.driver.operations?.includes(name) === false);
 }
 
 interface Context {
@@ -204,7 +208,7 @@ async function planLoad(load: WrittenLoad, context: Context): Promise<SuiteLoad>
 
 async function planLoadSides(load: WrittenLoad, context: Context): Promise<PlannedSide[]> {
   const planned = await planSides([], { ...context.given, cleanUp: undefined }, load.config);
-  const sides = load.missesKeys ? planned.sides.map(withAbsentKeys) : planned.sides;
+  const sides = planned.sides.map((side) => withFacts(side, load));
   const problem = loadProblem(sides, load.isBuiltIn, context);
   if (problem !== undefined) throw new ConfigurationError(problem);
   for (const side of sides) {
@@ -218,12 +222,13 @@ async function planLoadSides(load: WrittenLoad, context: Context): Promise<Plann
   return sides.map(withOwnKeys);
 }
 
-/** The preload is already planned, so it keeps the keys without the suffix, whichever generator the user chose. */
-function withAbsentKeys(side: PlannedSide): PlannedSide {
-  return {
-    ...side,
-    plan: withLoads(side.plan, ({ keyGenerator }) => ({ keyGenerator: ['to_binstr', '~s-', keyGenerator] })),
-  };
+/** The preload is already planned, so its keys do not get the suffix of absent keys, whichever generator the user chose. */
+function withFacts(side: PlannedSide, { missesKeys, batches }: LoadFacts): PlannedSide {
+  const plan = withLoads(side.plan, ({ keyGenerator, preload }) => ({
+    ...(missesKeys && { keyGenerator: ['to_binstr', '~s-', keyGenerator] }),
+    ...(preload && batches && { preload: { ...preload, keyGenerator: batchKeys(batches) } }),
+  }));
+  return { ...side, plan };
 }
 
 /** Two drivers may share one running store, where each has to clean up only its own keys. */

@@ -1,34 +1,42 @@
 // The built-in suite for Redis and Valkey, in the groups of the command reference. Every load keeps the size of its data
 // constant, so that a faster side does not end up with different work. Every key and channel contains {key}, which gets
-// the prefix. A type is "small" or "large" by the default limits of its compact encoding.
+// the prefix. A type is "small" or "large" by the default limits of its compact encoding. A command
+// that an older version lacks has a load of its own, so that only this load is skipped.
 import { createHash } from 'node:crypto';
 import type { BuiltInLoad, BuiltInSuite } from './built-in-suite.js';
-
-function repeated(count: number, word: (index: number) => string, separator = ' '): string {
-  return Array.from({ length: count }, (_, index) => word(index + 1)).join(separator);
-}
+import { redis10kLoads } from './redis-10k-loads.js';
+import { keepsData, load, repeated, serial, shallow, text } from './redis-load.js';
 
 function data(keys: number, command: string) {
   return { keyGenerator: `uniform_int:${keys}`, preload: { command } };
 }
 
-const text = 'abcdefghijklmnop';
 const fill = {
   string: 'SET {key} {value}',
   hash: (size: number) => `HSET {key} ${repeated(size, (i) => `f${i} ${i}${text}`)}`,
   list: (size: number) => `RPUSH {key} ${repeated(size, (i) => `${i}${text}`)}`,
   set: (size: number, key = '{key}', from = 0) => `SADD ${key} ${repeated(size, (i) => `m${from + i}`)}`,
   intset: (size: number) => `SADD {key} ${repeated(size, (i) => `${i}`)}`,
-  zset: (size: number, key = '{key}') => `ZADD ${key} ${repeated(size, (i) => `${i}.37 m${i}`)}`,
+  // Ascending scores would make Redis parse every earlier score for each member of a compact sorted set.
+  zset: (size: number, key = '{key}') =>
+    `ZADD ${key} ${repeated(size, (i) => `${size + 1 - i}.37 m${size + 1 - i}`)}`,
   stream: (size: number) => repeated(size, (i) => `XADD {key} ${i}-1 sensor ${i} text ${text}`, ' ; '),
   hll: (size: number) => `PFADD {key} ${repeated(size, (i) => `e${i}`)}`,
 };
 
 const strings = data(1000, fill.string);
-const manyStrings = data(100_000, fill.string);
-const largeStrings = { ...data(100, fill.string), valueGenerator: 'fixed_bin:32768' };
-const bitmaps = { ...data(100, `${fill.string} ; SET {key}:b {value}`), valueGenerator: 'fixed_bin:4096' };
 const tenStrings = `MSET ${repeated(10, (i) => `{key}:${i} {value}`)}`;
+const oneOfTen = '{key}:{int:1:10}';
+/** These take about 130 MB, several times the size of a CPU's caches. */
+const manyStrings = { ...data(12_000, tenStrings), valueGenerator: 'fixed_bin:1000' };
+const largeStrings = { ...data(100, fill.string), valueGenerator: 'fixed_bin:32768' };
+const bitmaps = {
+  ...data(100, `${fill.string} ; SET {key}:b {fixed_bin:4096} ; SET {key}:c {value}`),
+  valueGenerator: 'fixed_bin:4096',
+};
+/** The only set bit is the last of a million. */
+const longBitmap = data(1, 'SETBIT {key} 999999 1');
+const denseHll = data(1, `${fill.hll(2000)} ; PFMERGE {key}:b {key}`);
 const smallHashes = data(200, fill.hash(20));
 const largeHashes = data(8, fill.hash(600));
 const smallLists = data(200, fill.list(20));
@@ -52,12 +60,7 @@ const computing = 'local t = cjson.decode(ARGV[1]) for i = 1, 50 do t[i] = i * i
 const library = `#!lua name=rkv\\nredis.register_function('swap', function(KEYS, ARGV) ${script} end)`;
 
 const unpipelined = { workers: 8, connections: 'per-worker' };
-/** For commands that take tens of microseconds, so that a slice still has many batches. */
-const shallow = { workers: 4 };
-
-function load(command: string, ...settings: object[]): BuiltInLoad {
-  return Object.assign({ operations: [{ name: 'command', weight: 1, command }] }, ...settings);
-}
+const manyConnections = { workers: 50, connections: 'per-worker' };
 
 function memory(keys: number, command: string): BuiltInLoad {
   const brief = { metrics: ['store_bytes_per_key'], duration: '20ms', warmUp: '0s', workers: 1 };
@@ -75,16 +78,16 @@ export const redisSuite: BuiltInSuite = {
   loads: {
     ping: load('PING'),
 
-    get: load('GET {key}', strings),
-    'get-missing': load('GET {key}', { outcomes: { missing: 'ok' } }),
-    'get-spread': load('GET {key}', manyStrings, { workers: 16, connections: 4 }),
-    'get-unpipelined': load('GET {key}', strings, unpipelined),
-    'get-large': load('GET {key}', largeStrings, shallow),
-    set: load(fill.string, strings),
-    'set-spread': load(fill.string, manyStrings, unpipelined),
-    'set-large': load(fill.string, largeStrings, shallow),
-    mget: load(`MGET ${repeated(10, (i) => `{key}:${i}`)}`, data(200, tenStrings)),
-    mset: load(tenStrings, data(200, tenStrings)),
+    get: load('GET {key}', strings, keepsData),
+    'get-missing': load(`GET ${oneOfTen}-`, manyStrings, keepsData, { outcomes: { missing: 'ok' } }),
+    'get-spread': load(`GET ${oneOfTen}`, manyStrings, keepsData, { workers: 16, connections: 4 }),
+    'get-unpipelined': load('GET {key}', strings, keepsData, unpipelined),
+    'get-large': load('GET {key}', largeStrings, keepsData, shallow),
+    set: load(fill.string, strings, keepsData),
+    'set-spread': load(`SET ${oneOfTen} {value}`, manyStrings, keepsData, unpipelined),
+    'set-large': load(fill.string, largeStrings, keepsData, shallow),
+    mget: load(`MGET ${repeated(10, (i) => `{key}:${i}`)}`, data(200, tenStrings), keepsData),
+    mset: load(tenStrings, data(200, tenStrings), keepsData),
     incr: load('INCR {key}'),
     incrbyfloat: load('INCRBYFLOAT {key} 1.25 ; INCRBYFLOAT {key} -1.25'),
     'append-setrange': load(
@@ -93,30 +96,57 @@ export const redisSuite: BuiltInSuite = {
 
     expire: load('EXPIRE {key} 3600', strings),
     'set-ex-ttl': load('SET {key} {value} EX 3600 ; TTL {key}'),
-    'copy-rename-del': load('COPY {key} {key}:b ; RENAME {key}:b {key}:c ; DEL {key}:c', strings),
-    scan: load('SCAN {cursor} MATCH *1* COUNT 100', strings, shallow),
-    sort: load('SORT {key} DESC LIMIT 0 10', intsets, shallow),
-    dump: load('DUMP {key}', smallHashes),
+    'copy-rename-del': load('COPY {key} {key}:b ; RENAME {key}:b {key}:c ; DEL {key}:c', strings, keepsData),
+    scan: load('SCAN {cursor} MATCH *1* COUNT 100', strings, keepsData, shallow),
+    sort: load('SORT {key} DESC LIMIT 0 10', intsets, keepsData, shallow),
+    dump: load('DUMP {key}', smallHashes, keepsData),
 
-    'hset-hget-small': load(`HSET {key} f{int:1:20} 0${text} ; HGET {key} f{int:1:20}`, smallHashes),
-    'hset-hget-large': load(`HSET {key} f{int:1:600} 0${text} ; HGET {key} f{int:1:600}`, largeHashes),
-    'hincrby-hdel': load('HINCRBY {key} count 1 ; HDEL {key} count', smallHashes),
-    'hgetall-small': load('HGETALL {key}', smallHashes),
-    'hgetall-large': load('HGETALL {key}', largeHashes, shallow),
+    'hset-hget-small': load(
+      `HSET {key} f{n=int:1:20} {n}${text} ; HGET {key} f{int:1:20}`,
+      smallHashes,
+      keepsData,
+    ),
+    'hset-hget-large': load(
+      `HSET {key} f{n=int:1:600} {n}${text} ; HGET {key} f{int:1:600}`,
+      largeHashes,
+      keepsData,
+    ),
+    'hset-hget-50-connections': load(
+      `HSET {key} f{n=int:1:20} {n}${text} ; HGET {key} f{int:1:20}`,
+      smallHashes,
+      keepsData,
+      manyConnections,
+    ),
+    'hincrby-hdel': load('HINCRBY {key} count 1 ; HDEL {key} count', smallHashes, keepsData),
+    'hgetall-small': load('HGETALL {key}', smallHashes, keepsData),
+    'hgetall-large': load('HGETALL {key}', largeHashes, keepsData, shallow),
     hexpire: load('HEXPIRE {key} 3600 FIELDS 1 f{int:1:20}', smallHashes),
 
     'lpush-rpop-small': load(`LPUSH {key} 0${text} ; RPOP {key}`, smallLists),
     'lmove-large': load('LMOVE {key} {key} LEFT RIGHT', largeLists),
-    'lrange-small': load('LRANGE {key} 0 -1', smallLists),
-    'lrange-large': load('LRANGE {key} 400 699', largeLists, shallow),
-    'linsert-lrem-large': load(`LINSERT {key} BEFORE 500${text} x ; LREM {key} 1 x`, largeLists, shallow),
+    'lrange-small': load('LRANGE {key} 0 -1', smallLists, keepsData),
+    'lrange-large': load('LRANGE {key} 400 699', largeLists, keepsData, shallow),
+    'linsert-lrem-large': load(
+      `LINSERT {key} BEFORE 500${text} x ; LREM {key} 1 x`,
+      largeLists,
+      keepsData,
+      shallow,
+    ),
 
-    'sadd-srem-intset': load('SADD {key} 0 ; SISMEMBER {key} {int:1:100} ; SREM {key} 0', intsets),
-    'sadd-srem-small': load('SADD {key} x ; SISMEMBER {key} m{int:1:20} ; SREM {key} x', smallSets),
-    'sadd-srem-large': load('SADD {key} x ; SISMEMBER {key} m{int:1:200} ; SREM {key} x', largeSets),
-    'smembers-large': load('SMEMBERS {key}', largeSets, shallow),
-    'srandmember-small': load('SRANDMEMBER {key} 5', smallSets),
-    'sinter-large': load('SINTER {key} {key}:b', largeSets, shallow),
+    'sadd-srem-intset': load('SADD {key} 0 ; SISMEMBER {key} {int:1:100} ; SREM {key} 0', intsets, keepsData),
+    'sadd-srem-small': load(
+      'SADD {key} x ; SISMEMBER {key} m{int:1:20} ; SREM {key} x',
+      smallSets,
+      keepsData,
+    ),
+    'sadd-srem-large': load(
+      'SADD {key} x ; SISMEMBER {key} m{int:1:200} ; SREM {key} x',
+      largeSets,
+      keepsData,
+    ),
+    'smembers-large': load('SMEMBERS {key}', largeSets, keepsData, shallow),
+    'srandmember-small': load('SRANDMEMBER {key} 5', smallSets, keepsData),
+    'sinter-large': load('SINTER {key} {key}:b', largeSets, keepsData, shallow),
     'sunion-sdiff-small': load(
       'SUNION {key} {key}:b ; SDIFF {key} {key}:b',
       data(20, `${fill.set(60)} ; ${fill.set(60, '{key}:b', 30)}`),
@@ -125,41 +155,63 @@ export const redisSuite: BuiltInSuite = {
 
     'zadd-small': load('ZADD {key} {int:1:20}.37 m{int:1:20}', smallZsets),
     'zadd-large': load('ZADD {key} {int:1:200}.37 m{int:1:200}', largeZsets),
-    'zrank-zscore-large': load('ZRANK {key} m{int:1:200} ; ZSCORE {key} m{int:1:200}', largeZsets),
-    zpopmin: load('ZADD {key} 0 x ; ZPOPMIN {key}', largeZsets),
-    'zrange-withscores-small': load('ZRANGE {key} 0 -1 WITHSCORES', smallZsets, shallow),
+    'zadd-zrem-50-connections': load(
+      'ZADD {key} {int:1:200} x{worker} ; ZREM {key} x{worker}',
+      largeZsets,
+      keepsData,
+      manyConnections,
+    ),
+    'zrank-zscore-large': load('ZRANK {key} m{int:1:200} ; ZSCORE {key} m{int:1:200}', largeZsets, keepsData),
+    zpopmin: load('ZADD {key} 0 x ; ZPOPMIN {key}', largeZsets, keepsData),
+    'zrange-withscores-small': load('ZRANGE {key} 0 -1 WITHSCORES', smallZsets, keepsData, shallow),
     'zrevrange-withscores-large': load('ZREVRANGE {key} 0 49 WITHSCORES', integerZsets, shallow),
-    'zrangebyscore-limit': load('ZRANGEBYSCORE {key} (10 +inf LIMIT 100 10', largeZsets),
+    'zrangebyscore-limit': load('ZRANGEBYSCORE {key} (10 +inf LIMIT 100 10', largeZsets, keepsData),
     zrangebylex: load('ZRANGEBYLEX {key} [m11 (m12', lexZsets),
-    zunionstore: load('ZUNIONSTORE {key}:c 2 {key} {key}:b WEIGHTS 1 2', largeZsets, { workers: 2 }),
+    zunionstore: load(
+      'ZUNIONSTORE {key}:c 2 {key} {key}:b WEIGHTS 1 2 ; DEL {key}:c',
+      largeZsets,
+      keepsData,
+      { workers: 2 },
+    ),
 
     'xadd-maxlen': load(`XADD {key} MAXLEN 110 * sensor 1 text ${text}`, streams),
-    xrange: load('XRANGE {key} 50 + COUNT 50', streams, shallow),
+    xrange: load('XRANGE {key} 50 + COUNT 50', streams, keepsData, shallow),
     'xreadgroup-xack': load(
       'XGROUP SETID {key} g 0 ; XREADGROUP GROUP g c COUNT 2 STREAMS {key} > ; XACK {key} g 1-1 2-1',
       streams,
+      keepsData,
     ),
 
     'setbit-bitfield': load(
       'SETBIT {key} {int:0:32000} 1 ; BITFIELD {key} INCRBY u8 {int:0:32000} 1',
       bitmaps,
+      keepsData,
     ),
-    'bitop-bitcount': load('BITOP XOR {key}:c {key} {key}:b ; BITCOUNT {key}:c', bitmaps),
-    'pfadd-sparse': load('PFADD {key} e{int:1:100}', data(50, fill.hll(100))),
-    'pfcount-dense': load(
-      'PFCOUNT {key} {key}:b',
-      data(1, `${fill.hll(2000)} ; PFMERGE {key}:b {key}`),
+    'bitop-bitcount': load('BITOP XOR {key}:c {key} {key}:b ; BITCOUNT {key}:c', bitmaps, keepsData),
+    'bitcount-bitpos-long': load('BITCOUNT {key} ; BITPOS {key} 1', longBitmap, keepsData, serial),
+    'pfadd-sparse': load(`${fill.hll(50)} ; DEL {key}`, shallow),
+    // A HyperLogLog changes less and less as it fills, so the elements go to a fresh copy.
+    'pfadd-dense': load(
+      `COPY {key} {key}:c REPLACE ; PFADD {key}:c {n=int:1:999999} ${repeated(99, (i) => `{n}:${i}`)} ; DEL {key}:c`,
+      denseHll,
+      keepsData,
       shallow,
     ),
-    geodist: load('GEODIST {key} m{int:1:200} m{int:1:200} km', places),
+    'pfcount-dense': load('PFCOUNT {key} {key}:b', denseHll, keepsData, shallow),
+    geodist: load('GEODIST {key} m{int:1:200} m{int:1:200} km', places, keepsData),
     geosearch: load(
       'GEOSEARCH {key} FROMLONLAT 13.2 52.2 BYBOX 6 6 km ASC WITHCOORD WITHDIST',
       places,
+      keepsData,
       shallow,
     ),
 
     eval: load(`EVAL "${script}" 1 {key} {value}`),
-    evalsha: load(`EVALSHA ${scriptSha} 1 {key} {value}`, data(1000, `EVAL "${script}" 1 {key} {value}`)),
+    // Only SCRIPT LOAD reaches every worker of Kvrocks, and only a command with a key reaches every node of a cluster.
+    evalsha: load(
+      `EVALSHA ${scriptSha} 1 {key} {value}`,
+      data(100, `SCRIPT LOAD "${script}" ; EVAL "${script}" 1 {key} {value}`),
+    ),
     'eval-cjson': load(`EVAL "${computing}" 1 {key} [1,2,3]`, shallow),
     fcall: load('FCALL swap 1 {key} {value}', {
       setup: [`FUNCTION LOAD "${library}"`],
@@ -168,11 +220,13 @@ export const redisSuite: BuiltInSuite = {
     'multi-exec': load('MULTI ; SET {key} {value} ; INCR {key}:b ; EXEC'),
     publish: load('PUBLISH {key} {value}'),
 
-    'memory-string': memory(15_000, 'SET {key} {value} EX 3600'),
-    'memory-hash': memory(3000, fill.hash(20)),
-    'memory-list': memory(3000, fill.list(20)),
-    'memory-set': memory(250, fill.set(200)),
-    'memory-zset': memory(120, fill.zset(200)),
-    'memory-stream': memory(1500, fill.stream(5)),
+    ...redis10kLoads,
+
+    'memory-string': memory(10_000, 'SET {key} {value} EX 3600'),
+    'memory-hash': memory(1500, fill.hash(20)),
+    'memory-list': memory(2000, fill.list(20)),
+    'memory-set': memory(150, fill.set(200)),
+    'memory-zset': memory(60, fill.zset(200)),
+    'memory-stream': memory(1000, fill.stream(5)),
   },
 };
