@@ -4,11 +4,29 @@ import { delimiter, dirname, isAbsolute } from 'node:path';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { DriverReference } from './find-driver.js';
 
+/** While a comparison with `--base` runs, this environment variable has the folder in which the base is checked out. */
+export const baseTreeVariable = 'RKV_BASE_TREE';
+
+/** Git sets these for hooks and aliases. They override the folder in which a Git command runs. */
+const repositoryVariable =
+  /^GIT_(?:DIR|WORK_TREE|IMPLICIT_WORK_TREE|COMMON_DIR|INDEX_FILE|OBJECT_DIRECTORY|SHALLOW_FILE|GRAFT_FILE|PREFIX|CONFIG)$/;
+
+export function withoutRepository(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !repositoryVariable.test(name)));
+}
+
 /** This spawns a process, so it must not be called during the load. */
 export function sideCommit(
   { store, endpoints }: Pick<BenchPlan, 'store' | 'endpoints'>,
   driver: DriverReference,
 ): string | null {
+  const baseTree = process.env[baseTreeVariable];
+  // The base's side may have its files anywhere: in a store's arguments, its folder or the driver.
+  if (
+    baseTree &&
+    JSON.stringify([store, 'path' in driver && driver.path]).includes(JSON.stringify(baseTree).slice(1, -1))
+  )
+    return commitOf(baseTree);
   const launch = store?.launch;
   const source = launch?.command?.source ?? launch?.program;
   // An installed program is not the user's code, even if it is inside a repository such as Homebrew's.
@@ -26,11 +44,20 @@ export function sideCommit(
   );
 }
 
+/** `git describe --dirty` would be shorter, but it rewrites the user's index. */
 function commitOf(cwd: string): string | null {
-  const describe = ['describe', '--always', '--dirty', '--abbrev=40', '--exclude=*'];
+  const status = ['status', '--porcelain=v2', '--branch', '--no-ahead-behind', '--untracked-files=no'];
   try {
-    const output = execFileSync('git', describe, { cwd, stdio: ['ignore', 'pipe', 'ignore'], timeout: 2000 });
-    return output.toString('utf8').trim();
+    const output = execFileSync('git', ['--no-optional-locks', ...status], {
+      cwd,
+      env: withoutRepository(process.env),
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'ignore'],
+      timeout: 2000,
+      maxBuffer: Number.POSITIVE_INFINITY,
+    });
+    const commit = /^# branch\.oid ([\da-f]+)$/m.exec(output)?.[1];
+    return commit === undefined ? null : `${commit}${/^[^#\n]/m.test(output) ? '-dirty' : ''}`;
   } catch {
     return null;
   }
