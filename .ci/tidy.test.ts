@@ -36,6 +36,7 @@ const order = [
   'bench/embedding.ts',
   'bench/cli',
   'bench/experiments/compare-command',
+  'bench/experiments/revisions',
   'bench/experiments/trend',
   'bench/experiments/suite',
   'bench/experiments/profile',

@@ -9,16 +9,13 @@ import { RkvError } from '../../../platform/rkv-error.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import { runFlags } from '../../config/flags.js';
 import { profileFlags, profileWish } from '../../config/profile-flags.js';
+import { asksForSuite, suiteFlags } from '../../config/suite-flags.js';
 import { writeJunit } from '../../report/files/index.js';
 import { drawComparison } from '../../run/draw-charts.js';
-import { defaultMaxTime } from '../paired/compare-in-slices.js';
-import { slicedDurationsMs } from '../paired/timetable.js';
-import { runSeries } from '../series/run-series.js';
-import { SeriesNeeds } from '../series/series-needs.js';
-import { asksForSuite, suiteFlags } from '../../config/suite-flags.js';
 import { compareFolders } from '../compare/compare-folders.js';
 import {
   type CompareArguments,
+  type CompareLine,
   defaultConfidence,
   isFolder,
   readCompareLine,
@@ -29,6 +26,10 @@ import { withAnswer } from '../compare/comparison-answer.js';
 import { classicMetrics } from '../compare/comparison-gate.js';
 import { comparisonMarkdown } from '../compare/comparison-markdown.js';
 import { comparisonText } from '../compare/comparison-text.js';
+import { defaultMaxTime } from '../paired/compare-in-slices.js';
+import { slicedDurationsMs } from '../paired/timetable.js';
+import { runSeries } from '../series/run-series.js';
+import { SeriesNeeds } from '../series/series-needs.js';
 import { measureComparison } from './measure-comparison.js';
 import { planComparison, wholeRunDefaults } from './plan-comparison.js';
 
@@ -37,12 +38,21 @@ export const compareCommand: CommandModule<object, CompareArguments> = {
   describe: 'Find out whether a store, a configuration or a run is slower than another',
   builder: (yargs) => options(yargs) as unknown as Argv<CompareArguments>,
   handler: async (given) => {
-    process.exitCode = await compare(given);
+    process.exitCode = await (given.base === undefined ? compare(given) : compareWithBase(given, given.base));
   },
 };
 
 const text = { type: 'string', requiresArg: true } as const;
 const ownFlags = {
+  base: {
+    ...text,
+    describe:
+      'Compare the working tree with the commit at which it branched from this Git revision, such as main. The one --store or --driver is resolved in each tree',
+  },
+  build: {
+    ...text,
+    describe: "Shell command that builds each tree for --base, such as 'make -j2' or 'npm ci'",
+  },
   tolerance: {
     ...text,
     describe:
@@ -56,7 +66,7 @@ const ownFlags = {
   },
   'max-time': {
     ...text,
-    describe: `Give up after this time (default ${defaultMaxTime.ms / 60_000}m in slices)`,
+    describe: `Give up after this time (default ${defaultMaxTime.ms / 60_000}m in slices). The checkout and the builds of --base do not count`,
   },
   method: {
     ...text,
@@ -85,7 +95,7 @@ function options(yargs: Argv): Argv {
     hidden: refusedFlags,
     help: {
       store:
-        'Side to compare; give it at least twice, the baseline first. A kind, a path or a command with {port} is started fresh for every pair, and takes a label and arguments: "new=./src/valkey-server --io-threads 4". A URL names a running store',
+        'Side to compare; give it at least twice, the baseline first, or once with --base. A kind, a path or a command with {port} is started fresh for every pair, and takes a label and arguments: "new=./src/valkey-server --io-threads 4". A URL names a running store',
       driver:
         'Driver of all sides. Repeat it to compare drivers, each with a label and options: "big=./lru.ts max=1000"',
       config: 'Configuration file with the load for all sides of --store',
@@ -107,7 +117,7 @@ function options(yargs: Argv): Argv {
         'Exit code 5: inconclusive with --strict, or a run is unreadable, or every baseline operation failed.',
     )
     .example(
-      '$0 bench compare --store old=./base/valkey-server --store new=./src/valkey-server --suite redis --tolerance 5% --strict',
+      '$0 bench compare --base main --build make --store ./src/valkey-server --suite redis --tolerance 10% --tolerance overall=2% --strict',
       'Gate a pull request',
     )
     .example('$0 bench compare --store redis --driver a=./a.ts --driver b=./b.ts', 'Compare two clients')
@@ -115,7 +125,17 @@ function options(yargs: Argv): Argv {
     .example('$0 bench compare results/before results/after', 'Compare two runs, or two folders of runs');
 }
 
-async function compare(given: CompareArguments): Promise<number> {
+async function compareWithBase(given: CompareArguments, base: string): Promise<number> {
+  readCompareLine(given);
+  const { withBase } = await import('../revisions/with-base.js');
+  const { checkBeforeBuild } = await import('./check-before-build.js');
+  return withBase(
+    { ...given, base },
+    { check: () => checkBeforeBuild(given), compare: (revisions) => compare({ ...given, revisions }) },
+  );
+}
+
+async function compare(given: CompareArguments & CompareLine): Promise<number> {
   if (asksForSuite(given)) return (await import('../suite/run-suite.js')).runSuite('compare', given);
   const { paths, settings } = readCompareLine(given);
   if (given.chart !== undefined) prepareOutputFile('--chart', given.chart);
@@ -140,13 +160,14 @@ async function compare(given: CompareArguments): Promise<number> {
   return conclusion.exitCode;
 }
 
-async function measure(given: CompareArguments): Promise<number> {
+async function measure(given: CompareArguments & CompareLine): Promise<number> {
   const plan = await planComparison(given);
   const needs = new SeriesNeeds(plan.sides);
   const base = given.results ?? runFlags.results.default;
   return runSeries({ kind: 'compare', given, needs, base, name: given.name }, async (series) => {
     const measured = await measureComparison(series, plan);
-    const comparison = withAnswer({ ...measured, cautions: [...series.cautions, ...measured.cautions] });
+    const cautions = [...(given.revisions?.cautions ?? []), ...series.cautions, ...measured.cautions];
+    const comparison = withAnswer({ ...measured, cautions });
     const isComplete = comparison.conclusion.exitCode !== ExitCode.interrupted;
     const wish = isComplete ? profileWish(given) : undefined;
     // Print first, so that a full disk cannot lose results that took long to measure.
@@ -170,7 +191,7 @@ async function measure(given: CompareArguments): Promise<number> {
   });
 }
 
-function report(comparison: Comparison, { json, markdown }: CompareArguments): void {
+function report(comparison: Comparison, { json, markdown }: CompareLine): void {
   if (json) console.log(JSON.stringify(comparison, null, 2));
   else console.log(markdown ? comparisonMarkdown(comparison) : comparisonText(comparison));
 }

@@ -5,11 +5,11 @@ import { RkvError } from '../../../platform/rkv-error.js';
 import type { Results } from '../../../results/schema.js';
 import { unusableReason } from '../../judge/evidence.js';
 import { plainText } from '../../report/terminal/text-table.js';
+import type { Side } from '../compare/comparison.js';
+import { ownFolders } from '../compare/comparison-sides.js';
 import { turns } from '../interleave.js';
 import { progressText } from '../series/progress-text.js';
 import type { Series, SeriesRun } from '../series/series.js';
-import type { Side } from '../compare/comparison.js';
-import { ownFolders } from '../compare/comparison-sides.js';
 
 interface MeasureOptions {
   readonly sides: readonly (SeriesRun & { readonly label: string })[];

@@ -1,11 +1,11 @@
 // Resolves the command line of a measured comparison to its method, its gate and the plans of its sides. It starts nothing.
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import type { Metric } from '../../statistics/index.js';
-import { sliceObstacle, uninterruptedReason } from '../paired/slice-obstacle.js';
-import { defaultDurationMs } from '../paired/timetable.js';
 import { type CompareLine, type CompareSettings, readCompareLine } from '../compare/compare-line.js';
 import { chooseGate, classicMetrics, type Gate } from '../compare/comparison-gate.js';
 import { type PlannedSide, planSides } from '../compare/comparison-sides.js';
+import { sliceObstacle, uninterruptedReason } from '../paired/slice-obstacle.js';
+import { defaultDurationMs } from '../paired/timetable.js';
 
 export const wholeRunDefaults = { pairs: 10, noisePairs: 4, durationMs: 5000 };
 

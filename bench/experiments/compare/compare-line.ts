@@ -3,11 +3,12 @@ import { statSync } from 'node:fs';
 import { parseDurationMs } from '../../../platform/numbers.js';
 import { resolveCurrent } from '../../../results/current-run.js';
 import { type FlagName, flagNames, flagOf, flagText, type RunArguments } from '../../config/flags.js';
+import type { PlannedLaunch } from '../../config/plan-store.js';
 import { type ProfileArguments, profileWish } from '../../config/profile-flags.js';
-import type { WithSides } from '../../config/sides.js';
+import type { SideSpec, WithSides } from '../../config/sides.js';
+import { asksForSuite, type SuiteArguments } from '../../config/suite-flags.js';
 import type { Metric } from '../../statistics/index.js';
 import { ArgumentReader } from '../read-arguments.js';
-import { asksForSuite, type SuiteArguments } from '../../config/suite-flags.js';
 import { readTolerances, type Tolerances } from './tolerances.js';
 
 export interface CompareArguments extends WithSides<RunArguments>, ProfileArguments, SuiteArguments {
@@ -21,9 +22,23 @@ export interface CompareArguments extends WithSides<RunArguments>, ProfileArgume
   tolerance?: string | string[] | undefined;
   markdown: boolean;
   chart?: string | undefined;
+  base?: string | undefined;
+  build?: string | undefined;
 }
 
-export type CompareLine = Partial<CompareArguments>;
+export interface ComparedSide extends SideSpec {
+  /** Set if the store is a command line that runs in another folder than rkv. */
+  readonly command?: PlannedLaunch['command'] | undefined;
+}
+
+/** The sides that `--base` makes of the one `--store` or `--driver`, which stay in the command line as they were written. */
+export interface Revisions {
+  readonly sides: readonly ComparedSide[];
+  /** Warnings that belong in the report. */
+  readonly cautions: readonly string[];
+}
+
+export type CompareLine = Partial<CompareArguments> & { revisions?: Revisions | undefined };
 
 export const defaultConfidence = '0.95';
 const methods = ['slices', 'runs'] as const;
@@ -112,13 +127,19 @@ function readSettings(given: CompareLine, paths: readonly string[]): CompareSett
 
 function checkSides(reader: ArgumentReader, given: CompareLine, paths: readonly string[]): void {
   const drivers = [given.driver ?? []].flat().length;
-  if (
+  if (given.base !== undefined) checkBase(reader, given, paths);
+  else if (given.build !== undefined)
+    reader.reject(
+      '--build',
+      'needs --base, which names the other revision to build; add for example --base main',
+    );
+  else if (
     Math.max(paths.length, given.store?.length ?? 0, drivers) < 2 &&
     !(paths.length > 0 && given.store !== undefined)
   )
     reader.reject(
       'compare',
-      'expected at least two runs or configurations, for example --store old=./old/redis-server --store new=redis, or results/a results/b',
+      'expected at least two runs or configurations, for example --store old=./old/redis-server --store new=redis, or results/a results/b, or one --store with --base main',
     );
   const areFolders = paths.some(isFolder);
   if (areFolders && profileWish(given) !== undefined)
@@ -140,6 +161,23 @@ function checkSides(reader: ArgumentReader, given: CompareLine, paths: readonly 
     else if (areFolders && ![...outputFlags, 'duration', 'results'].includes(name))
       reader.reject(flagText(name), 'cannot change runs that were already measured; remove it');
   }
+}
+
+function checkBase(reader: ArgumentReader, given: CompareLine, paths: readonly string[]): void {
+  for (const name of ['base', 'build'] as const) {
+    const value: unknown = given[name];
+    if (Array.isArray(value)) reader.reject(`--${name}`, `is given ${value.length} times; give it once`);
+    else if (value !== undefined && (typeof value !== 'string' || value.trim() === ''))
+      reader.reject(`--${name}`, `is empty; use for example --${name} ${name === 'base' ? 'main' : 'make'}`);
+  }
+  if (String(given.base).startsWith('-'))
+    reader.reject('--base', 'cannot begin with a dash; name a branch, a tag or a commit');
+  const most = Math.max(given.store?.length ?? 0, [given.driver ?? []].flat().length);
+  if (paths.length > 0 || most > 1 || (most === 0 && given.revisions === undefined))
+    reader.reject(
+      '--base',
+      'takes one --store, one --driver or one of each, and no other sides; use for example --base main --build make --store ./src/valkey-server',
+    );
 }
 
 export function isFolder(path: string): boolean {

@@ -15,7 +15,7 @@ import {
 } from '../../config/sides.js';
 import { mayBeInProcess } from '../../load/in-process.js';
 import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
-import type { CompareLine } from './compare-line.js';
+import type { ComparedSide, CompareLine } from './compare-line.js';
 import type { Subject } from './comparison-gate.js';
 
 export interface PlannedSide extends PreparedRun {
@@ -33,11 +33,11 @@ export const ownFolders = { noise: 'noise', abandoned: 'abandoned-slices' } as c
 /** Plans one side for each file or, without files, for each `--store` and `--driver`. The other flags apply to all sides. `load` replaces `--config`. */
 export async function planSides(
   files: readonly string[],
-  { driver, ...shared }: CompareLine,
+  { driver, revisions, ...shared }: CompareLine,
   load?: BenchConfigInput,
 ): Promise<{ sides: PlannedSide[]; subject: Subject }> {
   const stores = (shared.store ?? []).map((spec) => ({ spec, label: parseStoreSpec(spec).label }));
-  const specs = sidesOf(stores, driver);
+  const specs: readonly ComparedSide[] = revisions?.sides ?? sidesOf(stores, driver);
   const sources =
     files.length > 0
       ? files.map((config) => ({ config, spec: specs[0]! }))
@@ -59,12 +59,19 @@ export async function planSides(
     files.length > 0 ? labels : unique(labels.map((label) => label.replace(/[^\w.-]+|^\./g, '-')));
   const sides = runs.map((run, index) => ({
     ...run,
+    plan: withCommand(run.plan, sources[index]!.spec),
     label: labels[index]!,
     folderName: folderNames[index]!,
     hasOwnDuration: run.given.has('duration') || hasOtherEnd(run.plan),
     isClient,
   }));
   return { sides, subject };
+}
+
+function withCommand(plan: BenchPlan, { command }: ComparedSide): BenchPlan {
+  const { store } = plan;
+  if (command === undefined || store?.launch === undefined) return plan;
+  return { ...plan, store: { ...store, launch: { ...store.launch, command } } };
 }
 
 function subjectOf(runs: readonly PreparedRun[], specs: readonly SideSpec[]): Subject {

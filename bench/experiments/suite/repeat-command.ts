@@ -10,6 +10,7 @@ const outputOnly: readonly string[] = ['results', 'name'];
 /** The result ends with `--load`, and lacks the flags that only choose the output. */
 export function repeatCommand(command: 'run' | 'compare', given: CompareLine): string {
   const names = [
+    ...(['base', 'build'] as const),
     ...settingFlags.filter((name) => !outputOnly.includes(name)),
     ...(['config', 'metric', 'tolerance'] as const),
     ...(given.confidence === defaultConfidence ? [] : (['confidence'] as const)),

@@ -1,0 +1,136 @@
+// Rewrites the value of `--store` for the base, and finds out whether the result is another program than the working tree's.
+import { existsSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import { shellWord } from '../../../results/text/output-section.js';
+import { parseStoreSpec, type StoreSpec } from '../../config/plan-store.js';
+import { splitModules } from '../../config/server-modules.js';
+import { definitionOf, findProgram, findStore } from '../../stores/find-store.js';
+import { isFile } from '../../stores/module-files.js';
+import type { ComparedSide } from '../compare/compare-line.js';
+import { baseModule } from './base-module.js';
+import { isInside, realPath, type Trees } from './trees.js';
+
+export interface BaseStore {
+  /** The value of `--store`, without a label. */
+  readonly spec: string;
+  readonly command?: ComparedSide['command'];
+}
+
+/** These find the code that they run in the current folder, without a path in their arguments. */
+const projectRunner =
+  /^(?:npm|npx|pnpm|yarn|bun|deno|g?make|just|cargo|go|zig|swift|mvn|gradle|sbt|lein|dotnet|mix|rebar3|uv|poetry|pipenv|bundle|stack|cabal|dune|bazel)$|^-m$/;
+const interpreter = /^(?:node|tsx|python[\d.]*|ruby|php|java|erl|elixir)$/;
+const settingsFile = /\.(?:conf|cnf|cfg|ini|ya?ml|toml|json|acl)$/;
+
+/** Resolves with undefined if both trees would run the same store. Rejects with a ConfigurationError. */
+export async function baseStore(trees: Trees, text: string): Promise<BaseStore | undefined> {
+  const spec = parseStoreSpec(text);
+  if (spec.type === 'url') return undefined;
+  if (spec.type === 'module') return ofDefinition(trees, text, spec);
+  if (spec.type === 'kind') return ofKind(trees, spec);
+  const isModule =
+    isFile(resolve(trees.cwd, spec.program)) &&
+    (await findStore(text, false)).store.launch?.command === undefined;
+  if (isModule) return ofDefinition(trees, text, { path: spec.program, args: spec.args });
+  return ofCommand(trees, spec);
+}
+
+function ofKind(
+  trees: Trees,
+  { kind, program, args }: Extract<StoreSpec, { type: 'kind' }>,
+): BaseStore | undefined {
+  if (kind === 'rkv') {
+    const { modules, others } = splitModules(args);
+    const found = modules.map((one) => ({ ...one, ...baseModule(trees, one.path, '--store') }));
+    const words = found.flatMap((one) => [`--${one.kind}`, one.path]);
+    return found.some(({ differs }) => differs) ? { spec: specOf([kind, ...others, ...words]) } : undefined;
+  }
+  const target = program === undefined ? kind : trees.require(program, '--store');
+  const spec = specOf([target, ...args.map((word) => baseArgument(trees, word))]);
+  const paths = [
+    program ?? [],
+    args.flatMap((word) => pathIn(word) ?? []).filter((path) => isFile(resolve(trees.cwd, path))),
+  ].flat();
+  return paths.some((path) => trees.differs(path)) ? { spec } : undefined;
+}
+
+/** A definition may name an installed program, or find its files through the current folder, so its command line decides. */
+async function ofDefinition(
+  trees: Trees,
+  text: string,
+  { path, args }: { path: string; args: readonly string[] },
+): Promise<BaseStore | undefined> {
+  const spec = specOf([
+    baseModule(trees, path, '--store').path,
+    ...args.map((word) => baseArgument(trees, word)),
+  ]);
+  const [base, own] = [await commandLineOf(spec), await commandLineOf(text)];
+  const isBases = (word: string): boolean =>
+    word.includes(trees.baseRoot) && !(existsSync(word) && isInside(trees.root, realPath(word)));
+  return base.some(isBases) && base.join() !== own.join() ? { spec } : undefined;
+}
+
+async function commandLineOf(spec: string): Promise<string[]> {
+  const launch = (await findStore(spec, false)).store.launch!;
+  const address = { host: '127.0.0.1', port: 1, peerPort: 2 };
+  const nodes = Array.from({ length: launch.cluster?.nodes ?? 1 }, () => address);
+  const node = {
+    ...address,
+    nodes,
+    index: 0,
+    failureTimeoutMs: 1000,
+    folder: '/nonexistent',
+    connections: 1,
+  };
+  const definition = await definitionOf(launch);
+  try {
+    return [launch.program, ...definition.args({ ...node, program: launch.program, args: launch.args })];
+  } catch {
+    // The definition needs its real folder, so only its own location is known.
+    return [launch.program, dirname(launch.definition)];
+  }
+}
+
+function ofCommand(
+  trees: Trees,
+  { program, script, args }: Extract<StoreSpec, { type: 'command' }>,
+): BaseStore | undefined {
+  // PATH can include a folder of the working tree, as it does under npx.
+  const own = program.includes('/') ? program : (findProgram(program) ?? program);
+  const target = own.includes('/') ? trees.require(own, '--store') : own;
+  const hasScript = script !== undefined && existsSync(resolve(trees.cwd, script));
+  const source = hasScript ? trees.require(script, '--store') : target;
+  const words = args.map((word) =>
+    // A word with spaces may be a script for `sh -c`.
+    pathIn(word) === undefined || (/\s/.test(word) && !existsSync(resolve(trees.cwd, pathIn(word)!)))
+      ? word.replaceAll(`${trees.root}/`, () => `${trees.baseRoot}/`)
+      : baseArgument(trees, word),
+  );
+  for (const word of args) if (settingsFile.test(word)) trees.lend(word);
+  const parts = args.flatMap((word) => [word, ...word.split(/[\s=:;&|'"]+/)]).filter(Boolean);
+  const runs = (tool: RegExp): boolean => [program, ...parts].some((word) => tool.test(basename(word)));
+  // The folder in `redis-server --dir .` holds data, but the one in `node .` holds code.
+  const code = parts.filter((part) => isFile(resolve(trees.cwd, part)) || runs(interpreter));
+  const differs =
+    (own.includes('/') && trees.differs(own)) ||
+    code.some((path) => trees.differs(path)) ||
+    (!hasScript && runs(projectRunner));
+  return differs ? { spec: specOf([target, ...words]), command: { cwd: trees.baseCwd, source } } : undefined;
+}
+
+/** Returns the path in a word such as `./redis.conf` or `--load=/src/module.so`. */
+function pathIn(word: string): string | undefined {
+  return /^(?:[\w.-]+=)?((?:\.\.?)?\/.*)$/s.exec(word)?.[1];
+}
+
+function baseArgument(trees: Trees, word: string): string {
+  const path = pathIn(word);
+  if (path === undefined) return word;
+  if (settingsFile.test(path)) trees.lend(path);
+  const outside = path.startsWith('/') ? path : resolve(trees.cwd, path);
+  return word.slice(0, -path.length) + (trees.inBase(path) ?? outside) + (path.endsWith('/') ? '/' : '');
+}
+
+function specOf(words: readonly string[]): string {
+  return words.map(shellWord).join(' ');
+}

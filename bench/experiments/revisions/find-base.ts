@@ -1,0 +1,68 @@
+// Finds the commit at which the working tree branched from the revision that `--base` names.
+import { realpathSync } from 'node:fs';
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { RkvError } from '../../../platform/rkv-error.js';
+import { oneLine } from '../../../results/format.js';
+import { shellWord } from '../../../results/text/output-section.js';
+import { askGit, git } from './git.js';
+
+export interface Base {
+  /** The real path of the working tree's top folder. */
+  readonly root: string;
+  readonly commit: string;
+  /** True if no tracked file of the working tree differs from the commit. */
+  readonly isUnchanged: boolean;
+}
+
+/** Throws an RkvError that says how to get the commit if the repository lacks it. */
+export function findBase(ref: string, cwd: string): Base {
+  const root = rootOf(cwd);
+  const commitOf = (name: string): string | undefined =>
+    askGit(root, 'rev-parse', '--verify', '--quiet', `${name}^{commit}`);
+  if (commitOf('HEAD') === undefined) refuse('the current branch has no commits; commit the base first');
+  const name = `"${oneLine(ref)}"`;
+  const tip = commitOf(ref);
+  const commit = tip && askGit(root, 'merge-base', 'HEAD', tip);
+  if (commit !== undefined) {
+    const isUnchanged =
+      askGit(root, 'diff-tree', '--quiet', commit, 'HEAD') !== undefined &&
+      git(root, 'status', '--porcelain', '--untracked-files=no') === '';
+    return { root, commit, isUnchanged };
+  }
+  const remotes = git(root, 'remote').split('\n');
+  const remote =
+    remotes.find((one) => ref.startsWith(`${one}/`)) ??
+    (remotes.includes('origin') ? 'origin' : remotes[0] || 'origin');
+  if (tip === undefined && commitOf(`${remote}/${ref}`) !== undefined)
+    refuse(`there is no local branch ${name}; use --base ${shellWord(`${remote}/${ref}`)}`);
+  if (git(root, 'rev-parse', '--is-shallow-repository') === 'true')
+    refuse(
+      `this clone is shallow, and lacks the commit at which HEAD branched from ${name}; ${fetchAdvice(ref, remote, tip !== undefined)}. In GitHub Actions, give actions/checkout "fetch-depth: 0"`,
+    );
+  return refuse(
+    tip === undefined
+      ? `there is no branch, tag or commit ${name}; check the name, or fetch it`
+      : `HEAD and ${name} have no common ancestor; name the branch that this one started from`,
+  );
+}
+
+/** A shallow clone usually follows one branch, so `--unshallow` alone would not fetch the base's branch. */
+function fetchAdvice(ref: string, remote: string, exists: boolean): string {
+  const branches = shellWord(`+refs/heads/*:refs/remotes/${remote}/*`);
+  const fetch = `run git fetch --unshallow --tags ${shellWord(remote)} ${branches}`;
+  const mayBeBranch = !exists && !ref.startsWith(`${remote}/`) && !/^HEAD\b|^@|^[\da-f]{7,}\b/.test(ref);
+  return mayBeBranch ? `${fetch}, and name a branch as --base ${shellWord(`${remote}/${ref}`)}` : fetch;
+}
+
+function rootOf(cwd: string): string {
+  try {
+    return realpathSync(git(cwd, 'rev-parse', '--show-toplevel'));
+  } catch (error) {
+    if (!(error instanceof RkvError && error.message.includes('not a git repository'))) throw error;
+    return refuse('this folder is not in a Git repository; run rkv in one, or give --store for each side');
+  }
+}
+
+function refuse(message: string): never {
+  throw new ConfigurationError([{ path: '--base', message }]);
+}

@@ -1,0 +1,92 @@
+// Turns the one `--store` or `--driver` of a comparison with `--base` into a side for each tree.
+import { existsSync } from 'node:fs';
+import { extname, relative, resolve } from 'node:path';
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { moduleExtensions } from '../../config/import-user-module.js';
+import { parseStoreSpec } from '../../config/plan-store.js';
+import { parseDriverSpec, type SideSpec } from '../../config/sides.js';
+import type { CompareLine, Revisions } from '../compare/compare-line.js';
+import { baseModule } from './base-module.js';
+import { baseStore } from './base-store.js';
+import type { Trees } from './trees.js';
+
+type DriverSpec = NonNullable<SideSpec['driver']>;
+
+/** Both trees must be built. Rejects with a ConfigurationError if the sides would be the same program. */
+export async function revisionSides(trees: Trees, given: CompareLine, baseLabel: string): Promise<Revisions> {
+  const [store] = given.store ?? [];
+  const [driverText] = [given.driver ?? []].flat();
+  const driver = driverText === undefined ? undefined : parseDriverSpec(driverText);
+  const inBase = {
+    store: store === undefined ? undefined : await baseStore(trees, store),
+    driver: driver && baseDriver(trees, driver, given.driverOption ?? []),
+  };
+  const lent = [...trees.lent].map((file) => relative(trees.cwd, file)).join(', ');
+  if (inBase.store === undefined && inBase.driver === undefined)
+    throw sameProgram(
+      lent === '' ? undefined : `the base lacks ${lent}, and nothing else comes from the repository`,
+    );
+  const storeLabel = store && writtenLabel(store, parseStoreSpec(store).label);
+  const label = storeLabel ?? (driver && writtenLabel(driverText!, driver.label)) ?? 'new';
+  const ownStore = inBase.store === undefined || storeLabel !== undefined ? store : `${label}=${store}`;
+  return {
+    sides: [
+      {
+        label: baseLabel,
+        store: inBase.store === undefined ? store : `${baseLabel}=${inBase.store.spec}`,
+        driver: inBase.driver ?? driver,
+        command: inBase.store?.command,
+      },
+      { label, store: ownStore, driver },
+    ],
+    cautions: lent === '' ? [] : [`the base lacks ${lent}, so both sides use the working tree's version`],
+  };
+}
+
+/** Throws if the command line alone shows that nothing comes from the repository, so that no build is wasted. */
+export function checkMayDiffer(given: CompareLine, isInTree: (path: string) => boolean): void {
+  const stores = (given.store ?? []).map(parseStoreSpec).filter((spec) => {
+    if (spec.type !== 'kind') return spec.type !== 'url';
+    return spec.args.length > 0 || (spec.program !== undefined && isInTree(spec.program));
+  });
+  const drivers = [given.driver ?? []]
+    .flat()
+    .map((text) => parseDriverSpec(text).driver)
+    .filter(isModule);
+  if (stores.length === 0 && drivers.length === 0) throw sameProgram();
+}
+
+function baseDriver(
+  trees: Trees,
+  spec: DriverSpec,
+  sharedOptions: readonly string[],
+): DriverSpec | undefined {
+  if (!isModule(spec.driver)) return undefined;
+  const { path, differs } = baseModule(trees, spec.driver, '--driver');
+  const options = [...sharedOptions, ...spec.options].map((option) => {
+    const [, name, file] = /^([^=]+)=((?:\.\.?)?\/.*)$/s.exec(option) ?? [];
+    if (file === undefined || !existsSync(resolve(trees.cwd, file))) return { text: option, differs: false };
+    // The option may name the library to load, which must never be the working tree's on both sides.
+    if (moduleExtensions.includes(extname(file))) trees.require(file, '--driver');
+    return trees.differs(file)
+      ? { text: `${name}=${trees.inBase(file)}`, differs: true }
+      : { text: option, differs: false };
+  });
+  if (!differs && !options.some((option) => option.differs)) return undefined;
+  return { ...spec, driver: path, options: options.map(({ text }) => text) };
+}
+
+function isModule(driver: string): boolean {
+  return driver.includes('/') || moduleExtensions.includes(extname(driver));
+}
+
+function writtenLabel(text: string, label: string): string | undefined {
+  return text.trimStart().startsWith(`${label}=`) ? label : undefined;
+}
+
+function sameProgram(
+  reason = 'neither --store nor --driver runs a file of the repository',
+): ConfigurationError {
+  const message = `both sides would be the same program, because ${reason}; name code that both revisions have, as in --store ./src/valkey-server, --store 'node server.js {port}' or --driver ./driver.ts`;
+  return new ConfigurationError([{ path: '--base', message }]);
+}
