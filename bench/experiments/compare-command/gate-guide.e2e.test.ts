@@ -1,41 +1,64 @@
-// Runs the scripts of docs/guides/gate-ci.md as they are printed, with Redis in place of both builds.
+// Runs the scripts of docs/guides/gate-ci.md as they are printed, in a project whose build copies Redis.
 import { spawnSync } from 'node:child_process';
-import { mkdir, readFile, symlink } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { findProgram } from '../../stores/find-store.js';
 import { rkv, withFolder } from '../../testing/run-rkv.js';
 import { redisMissing } from '../../testing/stores.js';
+import { Repository } from '../revisions/testing/repository.js';
 
 const guide = await readFile(new URL('../../../docs/guides/gate-ci.md', import.meta.url), 'utf8');
 const blocks = (language: string): string[] =>
   [...guide.matchAll(new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, 'gs'))].map(([, code]) => code!);
 
+/** Checks out a pull request as GitHub does: a detached merge commit, and the base only as a remote branch. */
+function checkOutPullRequest(folder: string): Repository {
+  const repository = new Repository(folder, {
+    Makefile: `all:\n\tmkdir -p src && cp -L '${findProgram('redis-server')}' src/valkey-server\n`,
+  });
+  repository.git('update-ref', 'refs/remotes/origin/main', 'HEAD');
+  repository.git('checkout', '--detach');
+  const change = repository.commit({ README: 'changed' });
+  repository.git('checkout', 'origin/main');
+  repository.git('merge', '--no-ff', '--no-edit', change);
+  repository.git('branch', '--delete', 'main');
+  return repository;
+}
+
 /** Runs a script as GitHub Actions does. `flags` are appended to every rkv command that measures. */
-async function runStep(script: string, cwd: string, flags: string): Promise<number | null> {
-  for (const build of ['src', 'base/src']) {
-    await mkdir(join(cwd, build), { recursive: true });
-    await symlink(findProgram('redis-server')!, join(cwd, build, 'valkey-server'));
-  }
-  const env = { ...process.env, GITHUB_STEP_SUMMARY: 'summary.md', NODE: process.execPath, RKV: rkv };
+function runStep(script: string, cwd: string, flags: string): { status: number | null; stderr: string } {
+  const github = { GITHUB_STEP_SUMMARY: 'summary.md', GITHUB_BASE_REF: 'main' };
+  const env = { ...process.env, ...github, NODE: process.execPath, RKV: rkv };
   const wrapper = `rkv() { [ "$2" = history ] || set -- "$@" ${flags}; "$NODE" "$RKV" "$@"; }`;
-  const small = script.replace('ycsb-b', 'ycsb-b:1000');
-  return spawnSync('bash', ['-e', '-c', `${wrapper}\n${small}`], { cwd, env }).status;
+  return spawnSync('bash', ['-e', '-c', `${wrapper}\n${script}`], { cwd, env, encoding: 'utf8' });
 }
 
 test.skipIf(redisMissing)('the job publishes its answer, and fails unless the comparison passed', () =>
   withFolder(async (folder) => {
+    const commit = checkOutPullRequest(folder).git('rev-parse', '--short=7', 'origin/main');
     const steps: { name?: string; run?: string }[] = parse(blocks('yaml')[0]!).jobs.compare.steps;
     const script = steps.find(({ name }) => name === 'Compare')!.run!;
-    const status = await runStep(script, folder, '--load eval --max-time 1ms --no-charts');
-    expect(await readFile(join(folder, 'summary.md'), 'utf8')).toMatch(/^\*\*INCONCLUSIVE: .*\| eval \|/s);
+    const { status, stderr } = runStep(script, folder, '--load eval,evalsha --max-time 1ms --no-charts');
+    const summary = await readFile(join(folder, 'summary.md'), 'utf8');
+    expect(summary, stderr).toMatch(/^\*\*INCONCLUSIVE: .*\beval\b/s);
+    expect(summary).toContain(`base-${commit}`);
+    expect(summary).toContain('have the same contents');
+    expect(summary).toContain("--base origin/main --build 'make -j2' --store ./src/valkey-server ");
+    expect(summary).not.toContain('rkv-store-');
     expect(status).toBe(5);
   }),
 );
 
+test('the job needs nothing that a pull request from a fork lacks', () => {
+  expect(blocks('yaml')[0]).not.toMatch(/\b(?:vars|secrets)\./);
+});
+
 test.skipIf(redisMissing)('the nightly job is inconclusive on its first night', () =>
   withFolder(async (folder) => {
-    expect(await runStep(blocks('sh').at(-1)!, folder, '--duration 200ms')).toBe(5);
+    checkOutPullRequest(folder);
+    const { status, stderr } = runStep(`make\n${blocks('sh').at(-1)!}`, folder, '--load eval --no-charts');
+    expect(status, stderr).toBe(5);
   }),
 );
