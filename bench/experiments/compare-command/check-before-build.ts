@@ -7,23 +7,26 @@ import { prepareOutputFile } from '../../../platform/output-file.js';
 import { shellWord } from '../../../results/text/output-section.js';
 import { runFlags } from '../../config/flags.js';
 import { moduleExtensions } from '../../config/import-user-module.js';
-import { parseStoreSpec } from '../../config/plan-store.js';
+import { driverOfStore, parseStoreSpec } from '../../config/plan-store.js';
 import { parseDriverSpec } from '../../config/sides.js';
 import { asksForSuite } from '../../config/suite-flags.js';
 import { checkResultsBase } from '../../report/files/index.js';
 import { commandProblem } from '../../stores/command-store.js';
 import { type CompareLine, readCompareLine } from '../compare/compare-line.js';
+import { isModule } from '../revisions/revision-sides.js';
 import { planSuite } from '../suite/plan-suite.js';
 import { planComparison } from './plan-comparison.js';
 
-const standIns = [
-  { store: `${shellWord(process.execPath)} {port}`, driver: 'redis' },
-  { store: 'rkv', driver: 'rkv' },
-  { store: undefined, driver: 'null' },
-] as const;
+interface StandIn {
+  readonly store: string | undefined;
+  readonly driver: string;
+  readonly driverOption: CompareLine['driverOption'];
+}
 
 /** Rejects with an RkvError. It starts nothing. */
 export async function checkBeforeBuild(given: CompareLine): Promise<void> {
+  if (asksForSuite(given) && typeof given.suite !== 'string')
+    throw new ConfigurationError('expected one --suite; give kv, redis or a file');
   for (const spec of (given.store ?? []).map(parseStoreSpec)) {
     const message = spec.type === 'command' ? commandProblem(spec.program, spec.args) : undefined;
     if (message !== undefined) throw new ConfigurationError([{ path: 'store', message }]);
@@ -40,7 +43,7 @@ export async function checkBeforeBuild(given: CompareLine): Promise<void> {
   )
     return;
   let common: readonly ConfigurationProblem[] | undefined;
-  for (const standIn of standIns.filter(({ driver }) => given.suite !== 'redis' || driver !== 'null')) {
+  for (const standIn of standIns(given)) {
     const problems = await problemsWith(given, standIn);
     common = common?.filter(({ message }) => problems.some((one) => one.message === message)) ?? problems;
     if (common.length === 0) return;
@@ -48,16 +51,33 @@ export async function checkBeforeBuild(given: CompareLine): Promise<void> {
   throw new ConfigurationError(common!);
 }
 
+/** A built-in driver stands in for itself, so that its operations and options are checked too. */
+function standIns({ store: [store] = [], driver, driverOption, config, suite }: CompareLine): StandIn[] {
+  const implied = store === undefined || config !== undefined ? undefined : driverOfStore(store);
+  const [named = implied] = [driver ?? []].flat();
+  // A store definition can supply options that the driver needs.
+  const hasDefinition = store !== undefined && parseStoreSpec(store).type === 'module';
+  const builtIn =
+    named === undefined || hasDefinition || isModule(parseDriverSpec(named).driver) ? undefined : named;
+  return [
+    { store: `${shellWord(process.execPath)} {port}`, driver: 'redis' },
+    { store: 'rkv', driver: 'rkv' },
+    { store: undefined, driver: suite === 'redis' ? 'redis' : 'null' },
+  ].map((one) =>
+    builtIn === undefined ? { ...one, driverOption: undefined } : { ...one, driver: builtIn, driverOption },
+  );
+}
+
 async function problemsWith(
   given: CompareLine,
-  { store, driver }: (typeof standIns)[number],
+  { store, driver, driverOption }: StandIn,
 ): Promise<readonly ConfigurationProblem[]> {
   const spec = parseDriverSpec(driver);
   const line: CompareLine = {
     ...given,
     store: undefined,
     driver,
-    driverOption: undefined,
+    driverOption,
     endpoint: undefined,
     revisions: { sides: ['base', 'new'].map((label) => ({ label, store, driver: spec })), cautions: [] },
   };

@@ -76,7 +76,7 @@ function baseDriver(
   return { ...spec, driver: path, options: options.map(({ text }) => text) };
 }
 
-function isModule(driver: string): boolean {
+export function isModule(driver: string): boolean {
   return driver.includes('/') || moduleExtensions.includes(extname(driver));
 }
 
