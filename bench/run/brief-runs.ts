@@ -26,12 +26,14 @@ export class BriefRuns {
   /** How long the setup and the preload took, once they have succeeded. */
   fillMs: number | undefined;
   readonly #store: StartedStore | undefined;
+  readonly #dataPlan: BenchPlan;
   #data: RunData | undefined;
   #sessions: RunSessions | undefined;
 
-  /** `store` is undefined unless rkv started it. */
-  constructor(store: StartedStore | undefined) {
+  /** `store` is undefined unless rkv started it. The setup, preload and cleanup are those of `dataPlan`. */
+  constructor(store: StartedStore | undefined, dataPlan: BenchPlan) {
     this.#store = store;
+    this.#dataPlan = dataPlan;
   }
 
   /** Takes the place of `runBench`. Call `restore` after the last run, however it ended. */
@@ -46,7 +48,7 @@ export class BriefRuns {
       asksStore: asks !== 'nothing',
     });
     if (asks === 'statistics and size') await probe.measureFresh();
-    this.#sessions ??= await this.#fill(options);
+    this.#sessions ??= await this.#fill(given);
     if (signal.aborted) return undefined;
     return this.#measure(options, this.#sessions.on(slices!.host), probe).finally(() => probe.close());
   }
@@ -57,7 +59,8 @@ export class BriefRuns {
     return restored?.cleanUp?.problem ?? restored?.teardownProblem;
   }
 
-  async #fill({ plan, found, signal, note, slices, pause, onWrites }: RunBenchOptions): Promise<RunSessions> {
+  async #fill({ found, signal, note, slices, pause, onWrites }: RunBenchOptions): Promise<RunSessions> {
+    const plan = await servedPlan({ plan: this.#dataPlan, found }, this.#store);
     const sessions = new RunSessions(slices!.ownThreads);
     const host = sessions.on(slices!.unmeasuredHost);
     const context = { plan, found, driver: found.reference, host, signal, note };

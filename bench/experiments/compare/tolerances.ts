@@ -3,7 +3,7 @@
 import { oneLine } from '../../../results/format.js';
 import type { ArgumentReader } from '../read-arguments.js';
 
-export const overallName = 'overall';
+const overallName = 'overall';
 
 /** Every number is a share, such as 0.05. */
 export interface Tolerances {

@@ -24,7 +24,7 @@ import { batchKeys } from './batch-keys.js';
 import type { LoadFacts } from './built-in-suite.js';
 import { operationKeys } from './inherit-load.js';
 import { isolateLoad } from './isolate-load.js';
-import { isBuiltInSuite, readSuite, type WrittenLoad, type WrittenSuite } from './read-suite.js';
+import { readSuite, type WrittenLoad, type WrittenSuite } from './read-suite.js';
 import { sharedDataOf } from './shared-data.js';
 import { suiteTolerances } from './suite-tolerances.js';
 
@@ -43,14 +43,13 @@ export interface SuiteLoad {
   readonly larger?: readonly LargerLoad[] | undefined;
 }
 
-export interface LargerLoad extends Pick<SuiteLoad, 'sides' | 'sharedData'> {
+interface LargerLoad extends Pick<SuiteLoad, 'sides' | 'sharedData'> {
   /** The number of keys, divided by that of the load itself. */
   readonly factor: number;
 }
 
 export interface SuitePlan {
   readonly name: string;
-  readonly isBuiltIn: boolean;
   readonly subject: Subject;
   /** The tolerance of every load that has none of its own. */
   readonly tolerance: number | undefined;
@@ -122,7 +121,6 @@ export async function planSuite(
   if (loads.length === 0) throw new ConfigurationError(`no load can run, because ${skipped[0]!.reason}`);
   return {
     name: given.suite,
-    isBuiltIn: isBuiltInSuite(given.suite),
     subject,
     tolerance: ifCompared(plain),
     overallTolerance: ifCompared(overall),

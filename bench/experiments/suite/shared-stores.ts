@@ -98,15 +98,9 @@ export class SharedStores {
         if (!signal.aborted) throw error;
       });
     if (signal.aborted) return { kind: 'interrupted' };
-    const isolations = this.#isolate(load);
-    const impossible = isolations.find((one) => one.kind === 'impossible');
+    const impossible = this.#isolate(load).find((one) => one.kind === 'impossible');
     if (impossible !== undefined) return impossible;
-    this.#data ??= {
-      load,
-      isolations,
-      sides: this.#stores.map((store) => new BriefRuns(store)),
-      threads: this.#isInProcess ? ownThreadsOf(load.sides) : undefined,
-    };
+    this.#data ??= this.#dataFor(load);
     const visit = await this.#measure(load, request, this.#data);
     if (visit.kind === 'measured') this.#learn(visit, kind, this.#data);
     // A load that failed may have damaged the data.
@@ -175,6 +169,22 @@ export class SharedStores {
   async close(): Promise<void> {
     this.#delays.stop();
     await this.endPair().finally(() => this.#shared.close());
+  }
+
+  /** Shared data is always written by the same load, because the connections of a load change the speed of its preload. */
+  #dataFor(visited: SuiteLoad): LoadedData {
+    const versions = this.#suite.loads.flatMap((one) => [
+      one,
+      ...(one.larger ?? []).map((larger) => ({ ...one, ...larger })),
+    ]);
+    const load = versions.find((one) => this.#shares(one, visited)) ?? visited;
+    const runs = this.runsOf(load);
+    return {
+      load,
+      isolations: this.#isolate(load),
+      sides: runs.map(({ plan }, at) => new BriefRuns(this.#stores[at], plan)),
+      threads: this.#isInProcess ? ownThreadsOf(runs) : undefined,
+    };
   }
 
   /** Returns a value that is equal for the loads that share their data. */
