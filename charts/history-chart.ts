@@ -25,6 +25,8 @@ export interface ChartedHistory {
   confidence: number;
   /** The newest run, which names the store and the load. */
   latest?: Results;
+  /** Names the store and the loads of a suite. */
+  subject?: string;
   conclusion?: Conclusion;
   /** The minimum number of runs needed to detect a change. */
   runsNeeded?: number;
@@ -45,6 +47,7 @@ const datePx = 135;
 
 export function historyChart(history: ChartedHistory): TopLevelSpec {
   const { name, metric, runs, changes, confidence, runsNeeded = 0, latest, conclusion } = history;
+  const { subject = latest && `${storeText(latest)}  ·  ${loadText(latest)}` } = history;
   const found =
     runs.length < runsNeeded
       ? 'too few to detect a change'
@@ -53,7 +56,7 @@ export function historyChart(history: ChartedHistory): TopLevelSpec {
   const frame = {
     title: `${name}: ${metricName(metric)}`,
     run: {
-      stores: latest === undefined ? [] : [`Latest run: ${storeText(latest)}  ·  ${loadText(latest)}`],
+      stores: subject === undefined ? [] : [`Latest run: ${subject}`],
       line,
       warning: conclusion?.checks.some(({ required }) => required) ? conclusionWarning(conclusion) : null,
     },

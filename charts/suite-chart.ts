@@ -1,8 +1,8 @@
-// Draws one row for each load of a suite: its change with the interval or, for one store, its value. Worse is always to
-// the right, so a loss of throughput is drawn as a positive change.
+// Draws one row for the mean and for each load of a suite: its change with the interval or, for one store, its value.
+// Worse is always to the right, so a loss of throughput is drawn as a positive change.
 import type { TopLevelSpec } from 'vega-lite';
 import { formatChange } from '../results/findings.js';
-import { percent } from '../results/format.js';
+import { counted, percent } from '../results/format.js';
 import type { LoadReport, SuiteReport } from '../results/suite.js';
 import { metricText, metricTitle, regressionOf, sidesText } from '../results/suite-text.js';
 import { axisTicks, type ChartLayer, type PositionEncoding } from './chart-layer.js';
@@ -12,7 +12,7 @@ import { type FrameArea, framedChart } from './framed-chart.js';
 import { inkColors, outcomeColors } from './theme.js';
 
 const leftPx = 220;
-const rightPx = 320;
+const rightPx = 380;
 const aroundPx = 170;
 const rowPx = 18;
 /** Beyond this many loads, those that passed are drawn as thin rows without a name. */
@@ -29,12 +29,17 @@ const colors: Readonly<Record<LoadReport['state'], string>> = {
   skipped: inkColors.quiet,
 };
 
+type Drawn = Omit<LoadReport, 'shape'>;
+
 /** The positions are logarithms, and are omitted if they are unknown. */
 interface Row {
   name: string;
   text: string;
   color: string;
   yPx: number;
+  heightPx: number;
+  /** Where the shading of this row starts. */
+  limit?: number;
   at?: number;
   low?: number;
   high?: number;
@@ -43,19 +48,7 @@ interface Row {
 export function suiteChart(report: SuiteReport): TopLevelSpec {
   const { suite, sides, loads, conclusion, confidence } = report;
   const shown = loads.find(({ metrics }) => metrics.length > 0)?.metrics[0]?.metric ?? '';
-  let heightPx = 0;
-  const rows = loads.map((load): Row => {
-    const isThin = loads.length > namedMax && load.state === 'passed';
-    const ownPx = isThin ? thinRowPx : rowPx;
-    heightPx += ownPx;
-    return {
-      name: isThin ? '' : fitName(load.name, leftPx - 24, { sizePx: 12 }),
-      text: isThin ? '' : fitText(rowText(load), rightPx - 20, { sizePx: 12 }),
-      color: colors[load.state],
-      yPx: heightPx - ownPx / 2,
-      ...positionsOf(load, shown),
-    };
-  });
+  const { rows, heightPx } = rowsOf(report, shown);
   const line = [
     `suite ${suite}`,
     sidesText(sides),
@@ -75,20 +68,53 @@ export function suiteChart(report: SuiteReport): TopLevelSpec {
   };
   const x = sides.length > 1 ? changeAxis(rows, report.tolerance) : valueAxis(rows, shown);
   return framedChart({ ...frame, heightPx: aroundPx + heightPx }, (area) => ({
-    layers: [
-      ...(sides.length > 1 ? limitLayers(x, report.tolerance ?? 0, area) : []),
-      ...rowLayers(rows, x, area),
-    ],
+    layers: [...(sides.length > 1 ? limitLayers(rows, x, area) : []), ...rowLayers(rows, x, area)],
     isEmpty: false,
   }));
 }
 
-function rowText({ state, reason, metrics: [first] }: LoadReport): string {
-  if (first === undefined) return reason === undefined ? state : `${state}: ${reason}`;
-  return metricText(first) + (['passed', 'measured'].includes(state) ? '' : `, ${state}`);
+function rowsOf(
+  { overall, loads, tolerance }: SuiteReport,
+  shown: string,
+): { rows: Row[]; heightPx: number } {
+  let heightPx = 0;
+  const rowOf = (load: Drawn, limit: number | null): Row => {
+    const isThin = loads.length > namedMax && load.state === 'passed' && load.tolerance === undefined;
+    const ownPx = isThin ? thinRowPx : rowPx;
+    heightPx += ownPx;
+    return {
+      name: isThin ? '' : fitName(load.name, leftPx - 24, { sizePx: 12 }),
+      text: isThin ? '' : fitText(rowText(load), rightPx - 20, { sizePx: 12 }),
+      color: colors[load.state],
+      yPx: heightPx - ownPx / 2,
+      heightPx: ownPx,
+      ...(limit !== null && { limit: Math.log1p(limit) }),
+      ...positionsOf(load, shown),
+    };
+  };
+  const rows: Row[] = [];
+  if (overall !== undefined) {
+    const name = `overall (${counted(overall.loads.length, 'load')})`;
+    const state = overall.tolerance === null ? 'measured' : overall.state;
+    rows.push(
+      rowOf({ ...overall, name, state, tolerance: overall.tolerance ?? undefined }, overall.tolerance),
+    );
+    heightPx += rowPx / 2;
+  }
+  rows.push(...loads.map((load) => rowOf(load, load.tolerance ?? tolerance ?? 0)));
+  return { rows, heightPx };
 }
 
-function positionsOf({ metrics: [first] }: LoadReport, shown: string): Pick<Row, 'at' | 'low' | 'high'> {
+function rowText({ state, reason, tolerance, metrics: [first] }: Drawn): string {
+  if (first === undefined) return reason === undefined ? state : `${state}: ${reason}`;
+  return [
+    metricText(first),
+    ...(['passed', 'measured'].includes(state) ? [] : [state]),
+    ...(tolerance === undefined ? [] : [`tolerance ${percent(tolerance)}`]),
+  ].join(', ');
+}
+
+function positionsOf({ metrics: [first] }: Drawn, shown: string): Pick<Row, 'at' | 'low' | 'high'> {
   if (first === undefined) return {};
   const { metric, change, values } = first;
   if (change === undefined) return metric === shown ? { at: Math.log10(values[0]!) } : {};
@@ -111,7 +137,11 @@ function changeAxis(rows: readonly Row[], tolerance: number | null): PositionEnc
     if (ticks.every((tick) => Math.abs(tick.value - value) > (domain[1] - domain[0]) / 12))
       ticks.push({ value, label: formatChange(change) });
   }
-  const shaded = tolerance === null ? '' : `; shaded: beyond the tolerance of ${percent(tolerance)}`;
+  const hasOwn = rows.some((row) => row.limit !== undefined && row.limit !== Math.log1p(tolerance ?? 0));
+  const shaded =
+    tolerance === null
+      ? ''
+      : `; shaded: beyond the tolerance of ${percent(tolerance)}${hasOwn ? ", or a row's own" : ''}`;
   return axisOf(domain, ticks, `Change in cost (log scale)${shaded}`);
 }
 
@@ -140,12 +170,20 @@ function axisOf(
   return { field: 'at', type: 'quantitative', scale, title, axis: { ...axisTicks(within), grid: true } };
 }
 
-function limitLayers(x: PositionEncoding, tolerance: number, { widthPx }: FrameArea): ChartLayer[] {
+function limitLayers(rows: readonly Row[], x: PositionEncoding, { widthPx }: FrameArea): ChartLayer[] {
+  // Neighbours with the same tolerance share a rectangle, so that no seams show between them.
+  const bands: { at: number; fromPx: number; toPx: number }[] = [];
+  for (const { limit, yPx, heightPx } of rows) {
+    const [last, fromPx, toPx] = [bands.at(-1), yPx - heightPx / 2, yPx + heightPx / 2];
+    if (last !== undefined && last.at === limit && last.toPx === fromPx) last.toPx = toPx;
+    else if (limit !== undefined) bands.push({ at: limit, fromPx, toPx });
+  }
+  const y = { field: 'fromPx', type: 'quantitative', scale: null, axis: null } as const;
   return [
     {
-      data: { values: [{ at: Math.log1p(tolerance) }] },
+      data: { values: bands },
       mark: { type: 'rect', color: inkColors.warning, opacity: 0.08 },
-      encoding: { x, x2: { value: widthPx } },
+      encoding: { x, x2: { value: widthPx }, y, y2: { field: 'toPx' } },
     },
     { data: { values: [{ at: 0 }] }, mark: { type: 'rule', color: inkColors.text }, encoding: { x } },
   ];

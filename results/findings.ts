@@ -1,4 +1,4 @@
-// Defines the parts of comparison.json and search.json that charts and pages read, and formats relative changes for all
+// Defines the parts of comparison.json and search.json that reports and charts read, and formats relative changes for all
 // reports.
 import * as z from 'zod';
 import { conclusionSchema, outcomeSchema } from './checks.js';
@@ -24,7 +24,21 @@ export const comparisonReportSchema = z.object({
   startedAt: z.string().optional(),
   design: z.enum(['pairs', 'groups', 'single']),
   /** Set if the runs of each pair took turns in slices. */
-  slices: z.object({ sliceMs: z.number(), seconds: z.number().optional() }).optional(),
+  slices: z
+    .object({
+      sliceMs: z.number(),
+      seconds: z.number().optional(),
+      longSliceMs: z.number().optional(),
+      longPairs: z.number().optional(),
+      areFresh: z.boolean().optional(),
+      seesProcesses: z.boolean().optional(),
+    })
+    .optional(),
+  /** Set if the baseline is an in-process store. */
+  inProcess: z
+    .object({ totalNs: z.array(unboundedNumber).readonly(), ownNs: z.number().nullable() })
+    .optional(),
+  wholeRunsReason: z.string().optional(),
   confidence: z.number(),
   baseline: sideSchema,
   sides: z
@@ -45,6 +59,9 @@ export const comparisonReportSchema = z.object({
               interval: z.object({ low: unboundedNumber, high: unboundedNumber }),
               finding: z.enum(['better', 'worse', 'no difference seen', 'unknown']),
               outcome: outcomeSchema.optional(),
+              reason: z.string().optional(),
+              /** Set if the time ran out. */
+              undecided: z.object({ secondsNeeded: unboundedNumber }).optional(),
               /** False if the metric is only reported. */
               isGated: z.boolean().optional(),
             }),

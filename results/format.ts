@@ -22,6 +22,17 @@ export function counted(count: number, noun: string): string {
   return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
 }
 
+/** Joins as many items as fit into about `lengthMax` characters, and counts the rest. */
+export function shortList(items: readonly string[], lengthMax: number): string {
+  let length = 0;
+  const shown = items.filter((item, index) => {
+    length += item.length + 2;
+    return index === 0 || length <= lengthMax;
+  });
+  const more = items.length - shown.length;
+  return shown.join(', ') + (more > 0 ? ` and ${counted(more, 'other')}` : '');
+}
+
 /**
  * A percentile is reported only if at least this many operations lie above it. With fewer, the percentile
  * mostly reflects noise.
@@ -43,11 +54,11 @@ export function isSupported(percentile: `p${number}`, operations: number): boole
 }
 
 /**
- * Puts untrusted text, such as a proxy's error page, on one line. Removes control characters and truncates
- * it.
+ * Puts untrusted text, such as a proxy's error page, on one line. Removes control and formatting characters, and
+ * truncates the text.
  */
 export function oneLine(text: string, lengthMax = 200): string {
-  const line = text.replace(/\s*[\p{Cc}\p{Zl}\p{Zp}]+\s*/gu, ' ').trim();
+  const line = text.replace(/\s*[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+\s*/gu, ' ').trim();
   const characters = [...line];
   return characters.length <= lengthMax ? line : `${characters.slice(0, lengthMax).join('')}…`;
 }

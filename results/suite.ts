@@ -11,6 +11,8 @@ const effectSchema = z.object({
   interval: z.object({ low: z.number(), high: z.number() }).nullable(),
 });
 
+export type SuiteEffect = z.infer<typeof effectSchema>;
+
 const suiteMetricSchema = z.object({
   metric: z.string(),
   /** The geometric mean of each side, in the metric's unit. */
@@ -73,8 +75,20 @@ export type OverallReport = z.infer<typeof overallSchema>;
 
 export const suiteReportSchema = z.object({
   suite: z.string(),
+  /** `name` is that of `--name`. Older releases wrote neither this field, nor `machine` and `versions`. */
+  run: z.object({ id: z.string(), name: z.string().optional(), startedAt: z.string() }).optional(),
+  machine: z.object({ cpu: z.string(), cpus: z.number().int(), os: z.string() }).optional(),
+  versions: z.object({ rkv: z.string(), node: z.string() }).optional(),
   /** The baseline comes first. */
-  sides: z.array(z.object({ label: z.string(), version: z.string().nullable(), started: z.boolean() })),
+  sides: z.array(
+    z.object({
+      label: z.string(),
+      version: z.string().nullable(),
+      started: z.boolean(),
+      /** The Git commit, as in results.json. */
+      commit: z.string().nullable().optional(),
+    }),
+  ),
   confidence: z.number(),
   tolerance: z.number().nullable(),
   seconds: z.number(),

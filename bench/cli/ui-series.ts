@@ -91,11 +91,11 @@ async function readComparison(path: string): Promise<StoredSeries> {
 }
 
 async function readSuite(path: string): Promise<StoredSeries> {
-  const { suite, sides, loads, seconds, conclusion } = await readJson(path, suiteReportSchema);
+  const { suite, run, sides, loads, seconds, conclusion } = await readJson(path, suiteReportSchema);
   return {
     entry: {
       title: `Suite ${suite} on ${sidesText(sides)}`,
-      startedAt: new Date(Date.parse(await writtenAt(path)) - seconds * 1000).toISOString(),
+      startedAt: run?.startedAt ?? new Date(Date.parse(await writtenAt(path)) - seconds * 1000).toISOString(),
       load: counted(loads.length, 'load'),
       runs: 0,
       headline: conclusion.headline,

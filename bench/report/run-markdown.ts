@@ -4,14 +4,15 @@
 import { formatRate, isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { formatCount, formatPercentileMs } from '../../results/text/formats.js';
-import { codeSpan, markdownTable, markdownText } from '../../results/text/markdown.js';
+import { codeSpan, markdownText } from '../../results/text/markdown.js';
 import { withoutAbsolutePaths } from '../../results/text/portable-paths.js';
-import { type Part, partsOf, type Section, type Table } from '../../results/text/report-model.js';
+import { partsOf } from '../../results/text/report-model.js';
 import { describeReport } from '../../results/text/run-report.js';
 import { isLowerBound } from '../../results/unanswered.js';
 import { describeMode } from '../config/describe-load.js';
 import { conclusionOf } from '../judge/conclude-run.js';
 import { describeSpec, type GeneratorSpec } from '../workload/generators/index.js';
+import { partLines } from './section-markdown.js';
 import { startText } from './terminal/text-table.js';
 
 export function runMarkdown(results: Results): string {
@@ -41,29 +42,6 @@ export function runMarkdown(results: Results): string {
     ...facts(results).map(([name, value]) => `- ${name}: ${value}`),
   ];
   return withoutAbsolutePaths(lines.join('\n').replace(/\n{3,}/g, '\n\n'));
-}
-
-export function sectionMarkdown(section: Section): string {
-  return partsOf(section, 'brief').flatMap(partLines).join('\n').trim();
-}
-
-function partLines(part: Part): string[] {
-  if ('rows' in part) return ['', ...tableLines(part), ''];
-  const text = markdownText('note' in part ? part.note : `${part.name}: ${part.text}`);
-  return [part.isMain ? `- **${text}**` : `- ${text}`];
-}
-
-function tableLines({ columns, rows }: Table): string[] {
-  // `markdownTable` escapes `|` itself.
-  const cell = (text: string, index: number): string =>
-    columns[index]!.kind === 'name' ? codeSpan(text) : text.split('|').map(markdownText).join('|');
-  return markdownTable(
-    [
-      columns.map(({ heading }) => heading.split('|').map(markdownText).join('|')),
-      ...rows.map(({ cells }) => cells.map(cell)),
-    ],
-    columns.flatMap(({ kind = 'number' }, index) => (kind === 'number' ? [] : [index])),
-  );
 }
 
 function title({ run, total, verdict }: Results): string {

@@ -3,7 +3,15 @@ import { formatRate, isSupported } from '../../results/format.js';
 import type { RunTables } from '../../results/read-run.js';
 import type { Results } from '../../results/schema.js';
 import { formatCount, formatPercentileMs } from '../../results/text/formats.js';
-import { type Marks, type Part, partsOf, type Section, type Table } from '../../results/text/report-model.js';
+import {
+  type Chapter,
+  type Marks,
+  type Part,
+  partsOf,
+  type Section,
+  type Table,
+  titleText,
+} from '../../results/text/report-model.js';
 import type { RunReport } from '../../results/text/run-report.js';
 import { isLowerBound } from '../../results/unanswered.js';
 import { toneOf } from '../page/page-run.js';
@@ -42,7 +50,16 @@ export function sectionHtml(described: Section, ...more: Html[]): Html {
   return section(described.title, ...blocks, ...more);
 }
 
-function partHtml(part: Part): Html {
+/** A chapter whose rows are all details starts out folded. */
+export function chapterHtml(chapter: Chapter): Html {
+  const { fold, subtitle, parts } = chapter;
+  if (fold !== undefined && partsOf(chapter, 'brief').length === 0)
+    return html`<details><summary>${fold.label}</summary>${parts.map(partHtml)}</details>`;
+  const first = subtitle === undefined ? [] : [{ note: `${subtitle}.` }];
+  return sectionHtml({ title: titleText(chapter), parts: [...first, ...parts] });
+}
+
+export function partHtml(part: Part): Html {
   if ('rows' in part) return tableHtml(part);
   if ('note' in part) return html`<p${classOf(part)}>${part.note}</p>`;
   return html`<dt>${part.name}</dt><dd${classOf(part)}>${part.text}</dd>`;

@@ -1,9 +1,11 @@
 // The parts that a report is made of. A description decides what is said, and what is a detail. The terminal,
 // Markdown and HTML only lay it out, so none of them can leave out something that the others show.
+import type { Conclusion } from '../checks.js';
 
 export interface Marks {
   readonly isBad?: boolean;
   readonly isWarning?: boolean;
+  readonly isGood?: boolean;
   /** Marks what a reader looks for first. */
   readonly isMain?: boolean;
   /** Only the full report shows a detail. Anything that changes the meaning of a number is not a detail. */
@@ -31,9 +33,13 @@ export interface Column extends Marks {
   readonly kind?: 'number' | 'text' | 'name';
   /** A narrow terminal leaves out the columns that have a rank, starting with the lowest. */
   readonly dropRank?: number;
+  /** A terminal that leaves out this column prints its cells below their rows. */
+  readonly movesBelow?: boolean;
+  /** The heading is a name that the user chose. */
+  readonly isNamed?: boolean;
 }
 
-interface Row extends Marks {
+export interface Row extends Marks {
   readonly cells: readonly string[];
   /** The row as a sentence, for tables whose cells are too long for a terminal's columns. */
   readonly line?: string;
@@ -43,6 +49,7 @@ export interface Table extends Marks {
   readonly title?: string;
   readonly columns: readonly Column[];
   readonly rows: readonly Row[];
+  readonly isIndented?: boolean;
 }
 
 export type Part = Fact | Note | Table;
@@ -52,11 +59,34 @@ export interface Section {
   readonly parts: readonly Part[];
 }
 
+/** A section of the report of a comparison or a suite. Every layout prints its title. */
+export interface Chapter extends Pick<Section, 'parts'> {
+  /** An object is a name that the user chose. */
+  readonly title: readonly (string | { readonly name: string })[];
+  readonly subtitle?: string;
+  /** Set if rows are details. A terminal prints the `names` in their place, and Markdown folds the rows under the `label`. */
+  readonly fold?: { readonly label: string; readonly names: string };
+}
+
+/** The report of a comparison or a suite. */
+export interface SeriesReport {
+  /** Version 0.1 saved comparisons without one. */
+  readonly conclusion: Conclusion | undefined;
+  /** What a reader needs to understand the conclusion. */
+  readonly lead: readonly Note[];
+  readonly chapters: readonly Chapter[];
+  readonly closing: readonly (Note | Fact)[];
+}
+
+export function titleText({ title }: Chapter): string {
+  return title.map((piece) => (typeof piece === 'string' ? piece : piece.name)).join('');
+}
+
 /** The cell of a value that was not measured. */
 export const noValue = '–';
 
 /** Returns the parts of the full report, or those of the brief one, which has no details. */
-export function partsOf({ parts }: Section, length: 'brief' | 'full'): Part[] {
+export function partsOf({ parts }: Pick<Section, 'parts'>, length: 'brief' | 'full'): Part[] {
   const isShown = ({ isDetail }: Marks): boolean => length === 'full' || !isDetail;
   return parts.filter(isShown).flatMap((part): Part[] => {
     if ('note' in part)
@@ -73,6 +103,11 @@ export function withColumns(table: Table, isKept: (column: Column) => boolean): 
     cells: row.cells.filter((_, index) => isKept(table.columns[index]!)),
   }));
   return { ...table, columns: table.columns.filter(isKept), rows };
+}
+
+export function withoutEmptyColumns(table: Table): Table {
+  const used = table.columns.filter((_, index) => table.rows.some(({ cells }) => cells[index] !== ''));
+  return withColumns(table, (column) => used.includes(column));
 }
 
 /** Builds a table from one function per column. */

@@ -1,122 +1,51 @@
-// Renders a comparison for the terminal: the conclusion first, then a table of effects for each side.
+// Renders a comparison for the terminal, and words the notes on its method.
 
-import { levelText, runsText, sideTable } from '../../../charts/describe-comparison.js';
-import type { Check } from '../../../results/checks.js';
-import { formatChange } from '../../../results/findings.js';
+import { describeComparison, unmetChecks } from '../../../charts/comparison-report.js';
+import { levelText } from '../../../charts/describe-comparison.js';
+import { type ComparisonRecord, formatChange } from '../../../results/findings.js';
 import { percent } from '../../../results/format.js';
-import { coloursFor } from '../../../results/text/colours.js';
 import { formatDurationMs } from '../../../results/text/formats.js';
-import { shortMetricName } from '../../../results/text/metric-names.js';
-import { headlineLine } from '../../report/terminal/check-lines.js';
-import { plainText, textTable, wrapped } from '../../report/terminal/text-table.js';
+import type { SeriesReport } from '../../../results/text/report-model.js';
+import type { Layout } from '../../report/terminal/section-lines.js';
+import { seriesText } from '../../report/terminal/series-text.js';
 import { wholeRunMetric } from '../../statistics/index.js';
-import { type Comparison, defaultMargin, type NoiseFloor, type SideComparison } from './comparison.js';
+import { defaultMargin, type NoiseFloor } from './comparison.js';
 import { marginsOf } from './own-cost.js';
-
-const pc = coloursFor(process.stdout);
-const outcomeColours = { passed: pc.green, failed: pc.red, inconclusive: pc.yellow } as const;
-const tableColumns = 80;
-/** The table calls sides with longer labels `baseline` and `candidate`. */
-const labelLengthMax = 9;
 
 /** Sentences are wrapped only in a terminal, so that scripts can search them. */
 export function comparisonText(
-  comparison: Comparison,
-  columns = process.stdout.columns || undefined,
+  comparison: ComparisonRecord,
+  { verbose }: Pick<Layout, 'verbose'> = {},
 ): string {
-  const { sides, conclusion } = comparison;
-  const section = (title: string, lines: readonly string[]): string[] =>
-    lines.length === 0
-      ? []
-      : [title, ...lines.flatMap((line) => wrapped(`  ${plainText(line)}`, columns)), ''];
-  return [
-    headlineLine(conclusion, columns),
-    ...headlineNotes(comparison).flatMap((note) => wrapped(`  ${plainText(note)}`, columns)),
-    '',
-    ...sides.flatMap((side) => sideLines(side, comparison)),
-    ...section('Checks that did not pass:', unmetChecks(checksToExplain(comparison))),
-    ...section(pc.yellow('Warnings:'), comparison.cautions),
-    ...methodNotes(comparison).flatMap((note) => wrapped(plainText(note), columns)),
-  ].join('\n');
+  const columns = process.stdout.columns || undefined;
+  return seriesText(comparisonReport(comparison, { isNarrow: true, verbose }), { columns, tableColumns: 80 });
 }
 
-function sideLines(side: SideComparison, comparison: Comparison): string[] {
-  const { baseline } = comparison;
-  const [label, baseLabel] = [plainText(side.label), plainText(baseline.label)];
-  return [
-    `${pc.bold(`${label} against ${baseLabel}`)} (${runsText(side, comparison)})`,
-    ...(side.loadDifferences.length === 0
-      ? []
-      : [`  Settings that differ (${baseLabel} first): ${plainText(side.loadDifferences.join('; '))}`]),
-    ...(side.metrics.length === 0 ? [] : tableLines(side, comparison)),
-    '',
-  ];
+/** With `verbose`, the report lists every check. */
+export function comparisonReport(
+  comparison: ComparisonRecord,
+  { isNarrow = false, verbose = false }: { isNarrow?: boolean; verbose?: boolean | undefined } = {},
+): SeriesReport {
+  const { ungated, sides, unmet, checks, warnings } = describeComparison(comparison, { isNarrow });
+  return {
+    conclusion: comparison.conclusion,
+    lead: [...ungated, ...ownCostNotes(comparison)].map((note) => ({ note })),
+    chapters: [...sides, verbose ? checks : unmet, warnings],
+    closing: methodNotes(comparison).map((note) => ({ note })),
+  };
 }
 
-/** A metric whose name would make the table too wide gets a line of its own for it. */
-function tableLines(side: SideComparison, comparison: Comparison): string[] {
-  const [heading = [], ...rows] = sideTable(side, comparison).map((row) =>
-    row.slice(1).map((cell) => plainText(cell)),
-  );
-  if (heading.slice(0, 2).some((label) => label.length > labelLengthMax))
-    heading.splice(0, 2, 'baseline', 'candidate');
-  const names = side.metrics.map(({ metric }) => plainText(shortMetricName(metric)));
-  const cells = rows.map((row) => row.map((cell) => cell.replace(/ ops\/s$/, '/s')));
-  const widths = heading.map((_, column) =>
-    Math.max(...[heading, ...cells].map((row) => row[column]!.length)),
-  );
-  const fits = (name: string): boolean =>
-    widths.reduce((sum, width) => sum + 2 + width, 2 + name.length) <= tableColumns;
-  const [head, ...lines] = textTable(
-    [['metric', ...heading], ...cells.map((row, i) => [fits(names[i]!) ? names[i]! : '', ...row])],
-    [0, 5],
-  );
-  return [
-    `  ${head}`,
-    ...side.metrics.flatMap(({ isGated, outcome }, i) =>
-      [...(fits(names[i]!) ? [] : [names[i]!]), lines[i]!].map(
-        (line) => `  ${isGated === false ? line : outcomeColours[outcome](line)}`,
-      ),
-    ),
-  ];
-}
-
-/** In slices, the headline and the table already say everything about an effect that is too large or too uncertain. */
-export function checksToExplain({ sides, slices, conclusion }: Comparison): readonly Check[] {
-  const required = conclusion.checks.filter((check) => check.required);
-  if (slices === undefined) return required;
-  const shown = sides
-    .flatMap(({ metrics }) => metrics)
-    .filter(
-      ({ metric, outcome, undecided }) => !metric.endsWith('errors') && (outcome === 'failed' || undecided),
-    );
-  return required.filter((check) => !shown.some(({ reason }) => reason === check.reason));
-}
-
-/** Lists the failed and inconclusive checks. Checks with the same reason share a line. */
-export function unmetChecks(checks: readonly Check[]): string[] {
-  const lines = new Map<string, Check[]>();
-  for (const check of checks.filter(({ outcome }) => outcome !== 'passed'))
-    lines.set(check.reason, [...(lines.get(check.reason) ?? []), check]);
-  return [...lines].map(
-    ([reason, same]) => `${same[0]!.outcome}: ${same.map(({ name }) => name).join(', ')}: ${reason}`,
-  );
-}
-
-/** Returns the lines right under the headline: what it does not cover, and how much of it is rkv's own cost. */
-export function headlineNotes(comparison: Comparison): string[] {
-  const ungated = comparison.conclusion.checks.filter(({ required }) => !required);
-  return [...ungated.map(({ name, reason }) => `${name} is ${reason}`), ...ownCostNotes(comparison)];
-}
-
-export function ownCostNotes({ inProcess, baseline, sides, tolerance }: Comparison): string[] {
+export function ownCostNotes({ inProcess, baseline, sides, tolerance }: ComparisonRecord): string[] {
   if (inProcess === undefined) return [];
   const nanoseconds = (ns: number): string => `${Math.round(ns).toLocaleString('en-US')} ns`;
   const times = [baseline, ...sides].flatMap(({ label }, side) =>
     Number.isFinite(inProcess.totalNs[side]) ? `${label} ${nanoseconds(inProcess.totalNs[side]!)}` : [],
   );
   const part = inProcess.ownNs === null ? 'was not measured' : `is about ${nanoseconds(inProcess.ownNs)}`;
-  const { passesUpTo } = marginsOf(wholeRunMetric('rate'), tolerance ?? undefined, inProcess);
+  const { passesUpTo } = marginsOf(wholeRunMetric('rate'), tolerance ?? undefined, {
+    ownNs: inProcess.ownNs,
+    totalNs: inProcess.totalNs.map((ns) => ns ?? Number.NaN),
+  });
   return [
     `Mean time per operation: ${times.join(', ')}. rkv's own part ${part}, so ${percent(tolerance ?? defaultMargin)} in the store counts as ${percent(passesUpTo)} in the table.`,
   ];
@@ -126,8 +55,9 @@ export function ownCostNotes({ inProcess, baseline, sides, tolerance }: Comparis
  * Returns notes that explain the method, the pass/fail rule and, if the comparison is inconclusive, why the exit
  * code is 0.
  */
-export function methodNotes(comparison: Comparison): string[] {
-  const { design, confidence, tolerance, conclusion, slices, wholeRunsReason } = comparison;
+export function methodNotes(comparison: ComparisonRecord): string[] {
+  const { design, confidence, tolerance = null, conclusion, slices, wholeRunsReason } = comparison;
+  if (conclusion === undefined) return ['This comparison was saved without a conclusion.'];
   const fails =
     tolerance === null ? 'any significant regression' : `a regression above ${percent(tolerance)}`;
   const rule =
@@ -143,9 +73,9 @@ export function methodNotes(comparison: Comparison): string[] {
           'The result holds for these running processes. Two processes of the same program can differ by a few percent.',
         ]
       : []),
-    ...(slices?.seesProcesses === false && slices.longPairs > 0 && comparison.inProcess === undefined
+    ...(slices?.seesProcesses === false && slices.longPairs && comparison.inProcess === undefined
       ? [
-          `rkv could not see the stores' processes, so work that they defer for more than ${formatDurationMs(slices.longSliceMs)} may be missed.`,
+          `rkv could not see the stores' processes, so work that they defer for more than ${formatDurationMs(slices.longSliceMs ?? 0)} may be missed.`,
         ]
       : []),
     ...(isLenient ? ['The exit code is 0. With --strict, an inconclusive comparison exits with 5.'] : []),
@@ -169,4 +99,4 @@ export function noiseText(noise: readonly NoiseFloor[], pairs: number | undefine
   ].join('\n');
 }
 
-export { levelText };
+export { levelText, unmetChecks };

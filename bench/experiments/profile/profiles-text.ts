@@ -1,15 +1,22 @@
 import type { Profile } from '../../../results/profile.js';
+import { withoutAbsolutePaths } from '../../../results/text/portable-paths.js';
 import { profileSection } from '../../../results/text/profile-section.js';
-import { sectionMarkdown } from '../../report/run-markdown.js';
-import { sectionLines } from '../../report/terminal/console-report.js';
+import { sectionMarkdown } from '../../report/section-markdown.js';
+import { type Layout, sectionLines } from '../../report/terminal/section-lines.js';
 
-/** Lays out profiles for the terminal or for a pull request. */
+/** Lays out profiles for the terminal or for a pull request. The profiles of a suite's loads share a heading. */
 export function profilesText(
   profiles: readonly Profile[],
-  { markdown }: { markdown?: boolean | undefined },
+  { markdown, verbose }: { markdown?: boolean | undefined } & Pick<Layout, 'verbose'>,
 ): string {
-  return profiles
+  const text = profiles
     .map(profileSection)
-    .flatMap((section) => (markdown ? sectionMarkdown(section) : sectionLines(section).join('\n')))
+    .map((section) =>
+      markdown
+        ? withoutAbsolutePaths(sectionMarkdown(section))
+        : sectionLines(section, { verbose }).join('\n'),
+    )
     .join('\n\n');
+  if (!profiles.some(({ load, sides }) => load !== undefined && sides.length > 0)) return text;
+  return `${markdown ? '### Where the time went\n' : 'Where the time went:'}\n${text}`;
 }

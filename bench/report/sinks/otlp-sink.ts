@@ -1,9 +1,11 @@
 // Sends the metrics of each window to an OpenTelemetry collector over HTTP. It uses the OpenTelemetry SDK, which is large and
 // therefore an optional package.
+
 import http from 'node:http';
 import https from 'node:https';
 import type { MeterProvider, PushMetricExporter } from '@opentelemetry/sdk-metrics';
 import { splitHttpCredentials } from '../../../platform/http-login.js';
+import { oneLine } from '../../../results/format.js';
 import { latencyFigures, quantiles, type Sink, type SinkRun, type WindowFigures } from './sink.js';
 
 /** The timeout for one export. */
@@ -160,11 +162,7 @@ function rejectionIn(body: string): Error | undefined {
   try {
     const { rejectedDataPoints, errorMessage } = JSON.parse(body).partialSuccess;
     if (!(Number(rejectedDataPoints) > 0)) return undefined;
-    const reason = errorMessage
-      ? `: ${String(errorMessage)
-          .replace(/\p{Cc}+/gu, ' ')
-          .slice(0, 200)}`
-      : '';
+    const reason = errorMessage ? `: ${oneLine(String(errorMessage))}` : '';
     return new Error(`the collector rejected ${Number(rejectedDataPoints)} data points${reason}`);
   } catch {
     return undefined;

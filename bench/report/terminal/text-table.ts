@@ -1,4 +1,5 @@
 // Helpers for printing tables and untrusted text on a terminal.
+import { oneLine } from '../../../results/format.js';
 import { coloursFor } from '../../../results/text/colours.js';
 
 /** The first row is the header. Columns listed in `left` are left-aligned, and the others right-aligned. */
@@ -27,9 +28,9 @@ export function wrapped(line: string, columns = Number.POSITIVE_INFINITY): strin
   return lines;
 }
 
-/** Puts a user's text on one line and removes terminal control characters. */
+/** Like `oneLine`, but keeps text of any length by default, and counts the ellipsis, as a table's column needs. */
 export function plainText(text: string, lengthMax = Number.POSITIVE_INFINITY): string {
-  const plain = text.replace(/[\p{Cc}\p{Cf}\u2028\u2029]+/gu, ' ').trim();
+  const plain = oneLine(text, Number.POSITIVE_INFINITY);
   return plain.length <= lengthMax ? plain : `${plain.slice(0, lengthMax - 1)}…`;
 }
 

@@ -1,0 +1,26 @@
+// Lays out the parts of a report as Markdown. Text from users and stores is escaped, so it cannot inject markup.
+import { codeSpan, markdownTable, markdownText } from '../../results/text/markdown.js';
+import { type Part, partsOf, type Section, type Table } from '../../results/text/report-model.js';
+
+export function sectionMarkdown(section: Section): string {
+  return partsOf(section, 'brief').flatMap(partLines).join('\n').trim();
+}
+
+export function partLines(part: Part): string[] {
+  if ('rows' in part) return ['', ...tableLines(part), ''];
+  const text = markdownText('note' in part ? part.note : `${part.name}: ${part.text}`);
+  return [part.isMain ? `- **${text}**` : `- ${text}`];
+}
+
+export function tableLines({ columns, rows }: Table): string[] {
+  // `markdownTable` escapes `|` itself. GitHub turns `:thread:` into an emoji everywhere but in a code span.
+  const cell = (text: string, isName = false): string =>
+    isName && text !== '' ? codeSpan(text) : markdownText(text).replaceAll('\\|', '|');
+  return markdownTable(
+    [
+      columns.map(({ heading, isNamed }) => cell(heading, isNamed)),
+      ...rows.map(({ cells }) => cells.map((text, index) => cell(text, columns[index]!.kind === 'name'))),
+    ],
+    columns.flatMap(({ kind = 'number' }, index) => (kind === 'number' ? [] : [index])),
+  );
+}

@@ -1,0 +1,66 @@
+// Lays out the report of a comparison or a suite as Markdown for a pull request. Rows that are details are folded.
+import { codeSpan, markdownText } from '../../results/text/markdown.js';
+import { withoutAbsolutePaths } from '../../results/text/portable-paths.js';
+import {
+  type Chapter,
+  type SeriesReport,
+  type Table,
+  withoutEmptyColumns,
+} from '../../results/text/report-model.js';
+import { tableLines } from './section-markdown.js';
+
+/** GitHub rejects a comment of more than 65,536 characters, and profiles may follow the tables. */
+const tablesLengthMax = 45_000;
+
+/** `file` names the result file, which has the rows that do not fit. */
+export function seriesMarkdown({ conclusion, lead, chapters, closing }: SeriesReport, file: string): string {
+  const tables = chapters.flatMap(({ parts }) =>
+    parts.flatMap((part) => ('rows' in part ? [...new Set(part.rows.map(({ isDetail }) => !isDetail))] : [])),
+  );
+  const layOut = (table: Table): string => limitedTable(table, tablesLengthMax / tables.length, file);
+  const blocks = [
+    conclusion === undefined ? '' : `**${markdownText(conclusion.headline)}**`,
+    ...lead.map(({ note }) => markdownText(note)),
+    ...chapters.flatMap((chapter) => chapterBlocks(chapter, layOut)),
+    closing.flatMap((part) => ('note' in part ? markdownText(part.note) : [])).join(' '),
+    ...closing.flatMap((part) =>
+      'note' in part ? [] : `${markdownText(part.name)}: ${codeSpan(part.text)}`,
+    ),
+  ];
+  return withoutAbsolutePaths(blocks.filter(Boolean).join('\n\n'));
+}
+
+function chapterBlocks(
+  { title, subtitle, fold, parts }: Chapter,
+  layOut: (table: Table) => string,
+): string[] {
+  const tablesOf = (areDetails: boolean): string[] =>
+    parts.flatMap((part) => {
+      if (!('rows' in part)) return [];
+      const rows = part.rows.filter(({ isDetail = false }) => isDetail === areDetails);
+      return rows.length === 0 ? [] : layOut(withoutEmptyColumns({ ...part, rows }));
+    });
+  const open = [
+    subtitle === undefined ? '' : `${markdownText(subtitle)}.`,
+    parts.flatMap((part) => ('note' in part ? `- ${markdownText(part.note)}` : [])).join('\n'),
+    ...tablesOf(false),
+  ].filter(Boolean);
+  const heading = title.map((piece) => (typeof piece === 'string' ? piece : codeSpan(piece.name))).join('');
+  return [
+    ...(open.length === 0 ? [] : [`### ${heading}`, ...open]),
+    ...(fold === undefined
+      ? []
+      : [`<details><summary>${fold.label}</summary>`, ...tablesOf(true), '</details>']),
+  ];
+}
+
+function limitedTable(table: Table, lengthMax: number, file: string): string {
+  const lines = tableLines(table);
+  let length = 0;
+  const shown = lines.filter((line) => {
+    length += line.length + 1;
+    return length <= lengthMax;
+  });
+  const left = lines.length - shown.length;
+  return shown.join('\n') + (left > 0 ? `\n\n${left} more are in ${file}.` : '');
+}

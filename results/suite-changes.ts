@@ -1,0 +1,167 @@
+// Reads the changes in a suite's results, to decide what its report shows and advises. Nothing here changes an outcome.
+import type { LoadReport, SuiteEffect, SuiteMetric, SuiteReport } from './suite.js';
+import { isMemory, regressionOf } from './suite-text.js';
+
+/** Most loads of the suite changed in the same direction. */
+export interface CommonChange {
+  readonly metric: string;
+  /** The loads that have the metric. */
+  readonly measured: number;
+  /** The changes of the loads that moved together, in ascending order. */
+  readonly effects: readonly number[];
+  /** The names of the loads that changed much more or much less than the others, or that lack the metric. */
+  readonly apart: ReadonlySet<string>;
+}
+
+const togetherLoadsMin = 6;
+/** A load stands out if it is this many standard deviations from the median load, and at least `apartMin`. */
+const apartDeviations = 3;
+const apartMin = 0.05;
+
+export function commonChange({
+  loads,
+  overall,
+}: Pick<SuiteReport, 'loads' | 'overall'>): CommonChange | undefined {
+  const metric = overall?.metrics[0]?.metric ?? commonMetric(loads);
+  const changes = loads.flatMap((load) => {
+    const change = load.metrics.find((one) => one.metric === metric)?.change;
+    return change?.interval ? [{ load, ...change, interval: change.interval }] : [];
+  });
+  if (metric === undefined || changes.length < togetherLoadsMin) return undefined;
+  const costOf = (name: string, effect: number): number => regressionOf(name, Math.log1p(effect));
+  const middle = median(changes.map(({ effect }) => costOf(metric, effect)));
+  // For normal noise, the median absolute deviation is 0.67 standard deviations.
+  const deviation = median(changes.map(({ effect }) => Math.abs(costOf(metric, effect) - middle))) / 0.67;
+  const reach = Math.max(apartMin, apartDeviations * deviation);
+  const near = changes.filter(({ load: { metrics }, effect }) => {
+    const worst = costOf(
+      metrics[0]!.metric,
+      (metrics[0]!.change?.undisturbed ?? metrics[0]!.change)?.effect ?? 0,
+    );
+    return Math.abs(costOf(metric, effect) - middle) <= reach && worst - middle <= reach;
+  });
+  const moved = near.filter(({ interval: { low, high } }) =>
+    [low, high].every((end) => costOf(metric, end) * middle > 0),
+  );
+  if (moved.length < Math.max(togetherLoadsMin, changes.length / 2)) return undefined;
+  const together = new Set(near.map(({ load }) => load));
+  return {
+    metric,
+    measured: changes.length,
+    effects: moved.map(({ effect }) => effect).sort((a, b) => a - b),
+    apart: new Set(loads.filter((load) => !together.has(load)).map(({ name }) => name)),
+  };
+}
+
+function commonMetric(loads: readonly LoadReport[]): string | undefined {
+  const firsts = loads.flatMap(({ metrics }) => metrics[0]?.metric ?? []);
+  const count = (metric: string): number => firsts.filter((one) => one === metric).length;
+  return [...new Set(firsts)].sort((a, b) => count(b) - count(a))[0];
+}
+
+/** Without a tolerance, any significant regression fails. */
+export function toleranceOf(load: LoadReport, report: Pick<SuiteReport, 'tolerance'>): number {
+  return load.tolerance ?? report.tolerance ?? 0;
+}
+
+/** Whether the load changed by more than the suite's tolerance, and has a tolerance of its own. */
+export function isAccepted({ tolerance, metrics }: LoadReport, report: SuiteReport): boolean {
+  return tolerance !== undefined && metrics.some((one) => decidingRegression(one) > (report.tolerance ?? 0));
+}
+
+/** Returns a load's worst metric, and every other one that a reader must not miss. */
+export function notableMetrics(
+  { metrics: [first, ...others] }: LoadReport,
+  tolerance: number,
+): SuiteMetric[] {
+  if (first === undefined) return [];
+  const isNotable = (one: SuiteMetric): boolean => {
+    const { metric, change } = one;
+    if (change === undefined) return false;
+    if (change.outcome === 'failed' || (regressionRange(metric, change)?.least ?? 0) > tolerance) return true;
+    return change.outcome !== 'passed' && isFarBeyond(one, tolerance);
+  };
+  return [first, ...others.filter(isNotable)];
+}
+
+/** Returns the undisturbed change, if the measured one would suggest another outcome. */
+export function explainingChange(
+  { metric, change }: SuiteMetric,
+  tolerance: number,
+): SuiteEffect | undefined {
+  if (change?.undisturbed === undefined) return undefined;
+  const range = regressionRange(metric, change);
+  const isBeyond = range !== undefined && range.least > tolerance;
+  const contradicts = {
+    passed: regressionOf(metric, change.effect) > tolerance,
+    failed: !isBeyond,
+    inconclusive: isBeyond || (range !== undefined && range.most <= tolerance),
+  };
+  return contradicts[change.outcome] ? change.undisturbed : undefined;
+}
+
+/** Whether the change is so large that no sensible tolerance would let it pass. */
+export function isFarBeyond(one: SuiteMetric, tolerance: number): boolean {
+  return decidingRegression(one) > tolerance + 0.1;
+}
+
+/** Returns the only load that failed, if it failed narrowly and the others did not move. */
+export function loneNarrowFailure(report: SuiteReport): LoadReport | undefined {
+  const { loads, overall } = report;
+  const [failed, ...more] = loads.filter(({ state }) => state === 'worse' || state === 'broken');
+  const worst = failed?.metrics[0];
+  if (worst === undefined || more.length > 0 || isMemory(worst.metric)) return undefined;
+  const size = decidingRegression(worst);
+  const others = loads.flatMap((load) =>
+    load === failed
+      ? []
+      : load.metrics.filter(({ metric }) => metric === worst.metric).map(decidingRegression),
+  );
+  const isAlone = others.length > 0 && Math.abs(median(others)) < size / 3;
+  // In a small suite, the failed load alone can move the mean.
+  const hasMoved = commonChange(report) !== undefined || (overall?.state === 'worse' && others.length > 2);
+  const isNarrow = !isFarBeyond(worst, Math.min(toleranceOf(failed!, report), 0.1));
+  return isNarrow && isAlone && !hasMoved ? failed : undefined;
+}
+
+/**
+ * Returns the loads whose profiles would explain the result, the most telling first. Loads that the user picked are
+ * profiled whatever the result. A profile cannot explain memory.
+ */
+export function profiledLoads(report: SuiteReport, arePicked: boolean): LoadReport[] {
+  const loads = report.loads.filter(
+    ({ state, metrics: [first] }) => (arePicked || state === 'worse') && first && !isMemory(first.metric),
+  );
+  const typical = loads.length === 0 && report.overall?.state === 'worse' ? typicalLoad(report) : undefined;
+  return typical === undefined ? loads : [typical];
+}
+
+/** Returns the load whose change is closest to the overall one. */
+function typicalLoad({ loads, overall }: SuiteReport): LoadReport | undefined {
+  const mean = overall?.metrics[0];
+  if (mean?.change === undefined) return undefined;
+  const distances = loads.flatMap((load) => {
+    const own = load.metrics.find(({ metric }) => metric === mean.metric);
+    if (own === undefined || !overall!.loads.includes(load.name)) return [];
+    return { load, distance: Math.abs(decidingRegression(own) - decidingRegression(mean)) };
+  });
+  return distances.sort((a, b) => a.distance - b.distance)[0]?.load;
+}
+
+function decidingRegression({ metric, change }: SuiteMetric): number {
+  return regressionOf(metric, (change?.undisturbed ?? change)?.effect ?? 0);
+}
+
+function regressionRange(
+  metric: string,
+  { interval }: SuiteEffect,
+): { least: number; most: number } | undefined {
+  if (interval === null) return undefined;
+  const ends = [interval.low, interval.high].map((end) => regressionOf(metric, end));
+  return { least: Math.min(...ends), most: Math.max(...ends) };
+}
+
+function median(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b);
+  return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
+}

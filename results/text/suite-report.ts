@@ -1,0 +1,176 @@
+// Describes the report of a suite, which the terminal, Markdown and HTML lay out.
+import type { Check } from '../checks.js';
+import { formatChange } from '../findings.js';
+import { counted, percent, shortList } from '../format.js';
+import type { OverallReport, SuiteReport } from '../suite.js';
+import {
+  type CommonChange,
+  commonChange,
+  explainingChange,
+  isFarBeyond,
+  loneNarrowFailure,
+  toleranceOf,
+} from '../suite-changes.js';
+import { effectText, metricText, metricTitle, sidesText } from '../suite-text.js';
+import {
+  type Chapter,
+  type Fact,
+  type Note,
+  partsOf,
+  type SeriesReport,
+  tableOf,
+  withoutEmptyColumns,
+} from './report-model.js';
+import { loadChapters, undisturbedHeading } from './suite-tables.js';
+
+/** This many checks that are worse but not gated follow the headline. The others are folded. */
+const ungatedMax = 4;
+
+const overallVerbs: Partial<Record<OverallReport['state'], string>> = {
+  worse: 'is beyond',
+  better: 'is within',
+  passed: 'is within',
+};
+
+export function describeSuite(report: SuiteReport): SeriesReport {
+  const { conclusion, overall, cautions = [] } = report;
+  const common = commonChange(report);
+  const ungated = conclusion.checks.filter(({ required, outcome }) => !required && outcome === 'failed');
+  const chapters = [...loadChapters(report, common), ...foldedChecks(ungated.slice(ungatedMax))];
+  return {
+    conclusion,
+    lead: [
+      ...(overall === undefined ? [] : overallNotes(overall, report)),
+      ...(common === undefined ? [] : [{ note: commonText(common) }]),
+      ...ungated
+        .slice(0, ungatedMax)
+        .map(({ name, reason }) => ({ note: `Worse, but not gated: ${name}: ${reason}`, isWarning: true })),
+    ],
+    chapters,
+    closing: [
+      ...cautions.map((caution) => ({ note: `Warning: ${caution}.`, isWarning: true })),
+      ...methodNotes(report).map((note) => ({ note })),
+      ...undisturbedNotes(report, chapters),
+      ...timeAdvice(report).map((note) => ({ note })),
+      ...commands(report),
+    ],
+  };
+}
+
+function overallNotes(overall: OverallReport, report: SuiteReport): Note[] {
+  const { loads, pairs, tolerance, state, reason, metrics } = overall;
+  const changes = metrics.map((one) => {
+    const change = explainingChange(one, tolerance ?? report.tolerance ?? 0);
+    return metricText(one) + (change === undefined ? '' : ` or ${undisturbedHeading} ${effectText(change)}`);
+  });
+  const mean = `The geometric mean of ${counted(loads.length, 'load')}`;
+  const gate =
+    tolerance === null
+      ? 'is only reported; to gate on it, add for example --tolerance overall=2%'
+      : `${overallVerbs[state] ?? 'is undecided at'} its tolerance of ${percent(tolerance)}`;
+  const about = `${mean} in ${counted(pairs, 'pair')} ${gate}${reason === undefined ? '' : `; ${reason}`}.`;
+  if (report.sides.length === 1)
+    return changes.length === 0 ? [] : [{ note: `${mean}: ${changes.join(', ')}` }];
+  return [...(changes.length === 0 ? [] : [{ note: `Overall: ${changes.join(', ')}` }]), { note: about }];
+}
+
+function commonText({ metric, measured, effects }: CommonChange): string {
+  const range = [effects[0]!, effects.at(-1)!].map(formatChange).join(' to ');
+  return `${effects.length} of ${measured} loads moved together, by ${range} in ${metricTitle(metric)}, which suggests one common cause.`;
+}
+
+function foldedChecks(checks: readonly Check[]): Chapter[] {
+  if (checks.length === 0) return [];
+  const label = `Also worse, but not gated (${checks.length})`;
+  const table = tableOf(
+    checks,
+    [
+      { heading: 'check', kind: 'text', cell: ({ name }) => name },
+      { heading: 'evidence', kind: 'text', dropRank: 1, movesBelow: true, cell: ({ reason }) => reason },
+    ],
+    () => ({ isDetail: true }),
+  );
+  const names = checks.map(({ name }) => name);
+  return [{ title: [label], parts: [table], fold: { label, names: shortList(names, 180) } }];
+}
+
+function methodNotes(report: SuiteReport): string[] {
+  const { suite, sides, loads, seconds, confidence } = report;
+  const took = `Suite ${suite} on ${sidesText(sides)} took ${Math.round(seconds)} s`;
+  const pairs = Math.max(0, ...loads.map((load) => load.pairs));
+  if (sides.length === 1)
+    return [`${took}. These are brief measurements; use bench compare to judge a difference.`];
+  return [
+    `${took}, with up to ${counted(pairs, 'pair')} for a load.`,
+    `The conclusion has ${percent(confidence)} confidence for the whole suite, and each interval for its own load.`,
+    ...throughputNotes(report),
+    ...(sides.every(({ started }) => started)
+      ? []
+      : ['The result holds only for the processes that were running.']),
+  ];
+}
+
+/** Where CPU time decides, a pass says less about throughput than the tolerance suggests. */
+function throughputNotes(report: SuiteReport): string[] {
+  const { loads, conclusion } = report;
+  if (conclusion.outcome !== 'passed' || conclusion.headline.includes('throughput')) return [];
+  const losses = loads.flatMap((load) => {
+    const change = load.metrics.find(({ metric }) => metric === 'rate')?.change;
+    const loss = -((change?.undisturbed ?? change)?.interval?.low ?? 0);
+    return loss > toleranceOf(load, report) ? loss : [];
+  });
+  if (losses.length === 0) return [];
+  return [
+    `Throughput, which is noisier, may have fallen beyond the tolerance, but by at most ${percent(Math.max(...losses))}.`,
+  ];
+}
+
+/** The note is a detail if all undisturbed changes are. */
+function undisturbedNotes({ overall, tolerance }: SuiteReport, chapters: readonly Chapter[]): Note[] {
+  const isIn = (length: 'brief' | 'full'): boolean =>
+    overall?.metrics.some((one) => explainingChange(one, overall.tolerance ?? tolerance ?? 0)) ||
+    chapters
+      .flatMap((chapter) => partsOf(chapter, length))
+      .flatMap((part) => ('rows' in part ? withoutEmptyColumns(part).columns : []))
+      .some(({ heading, isNamed }) => heading === undisturbedHeading && !isNamed);
+  const note =
+    'The undisturbed change decides. It leaves out the time spent waiting for a core, and in stalls of the machine.';
+  return isIn('full') ? [{ note, isDetail: !isIn('brief') }] : [];
+}
+
+function timeAdvice(report: SuiteReport): string[] {
+  const { loads, overall, conclusion } = report;
+  if (conclusion.outcome !== 'inconclusive') return [];
+  const open = loads.filter(({ state, reason }) => state === 'undecided' && reason === undefined);
+  const far = open.filter((load) => load.metrics.some((one) => isFarBeyond(one, toleranceOf(load, report))));
+  if (far.length > 0) {
+    const names = far.map(({ name }) => name);
+    return [
+      `The change is far beyond the tolerance in ${shortList(names, 60)}. Raise --max-time to confirm it.`,
+    ];
+  }
+  const isMeanOpen =
+    overall?.tolerance != null && overall.state === 'undecided' && overall.reason === undefined;
+  const undecided = [...open, ...(isMeanOpen ? [overall] : [])];
+  if (undecided.length === 0) return [];
+  // No tolerance can decide a load that has too few pairs for an interval.
+  const haveIntervals = undecided.every(({ metrics }) => metrics[0]?.change?.interval);
+  return [`Raise --max-time${haveIntervals ? ' or --tolerance' : ''} to decide the rest.`];
+}
+
+function commands(report: SuiteReport): Fact[] {
+  const { loads, repeat } = report;
+  const lone = loneNarrowFailure(report);
+  const placement = {
+    name: `Only ${lone?.name} moved, and narrowly, which code placement alone can cause. To rule that out in a C or C++ program, compile both sides with`,
+    text: '-falign-functions=64 -falign-loops=32',
+    isVerbatim: true,
+  };
+  const worst = loads.find(({ state }) => ['broken', 'worse', 'undecided'].includes(state));
+  return [
+    ...(lone === undefined ? [] : [placement]),
+    ...(worst === undefined || loads.length === 1
+      ? []
+      : [{ name: 'To repeat one load', text: `${repeat} ${worst.name}`, isVerbatim: true }]),
+  ];
+}

@@ -1,0 +1,132 @@
+// Describes the loads of a suite as one table for each state. Rows beyond about a screen are details.
+import { percent, shortList } from '../format.js';
+import type { LoadReport, SuiteMetric, SuiteReport } from '../suite.js';
+import {
+  type CommonChange,
+  explainingChange,
+  isAccepted,
+  notableMetrics,
+  toleranceOf,
+} from '../suite-changes.js';
+import { effectText, metricText, metricTitle, valueText } from '../suite-text.js';
+import { profileSummary } from './profile-section.js';
+import { type Chapter, type Column, tableOf, withoutEmptyColumns } from './report-model.js';
+
+/** `rows` is the number of loads that a brief report shows, and `names` the length of the list of the others. */
+const states: Readonly<Record<LoadReport['state'], { title: string; rows: number; names: number }>> = {
+  broken: { title: 'Broken', rows: 5, names: 200 },
+  worse: { title: 'Worse', rows: 10, names: 320 },
+  undecided: { title: 'Undecided', rows: 3, names: 180 },
+  better: { title: 'Better', rows: 3, names: 180 },
+  passed: { title: 'Within the tolerance', rows: 0, names: 180 },
+  measured: { title: 'Measured', rows: Number.POSITIVE_INFINITY, names: 0 },
+  skipped: { title: 'Skipped', rows: 3, names: 180 },
+};
+/** When the loads move together, this many of the worst ones stay as examples. */
+const examples = 3;
+
+/** A load has a row for each metric that it shows, and only the first row describes the load. */
+interface LoadRow {
+  readonly load: LoadReport;
+  readonly metric: SuiteMetric | undefined;
+  readonly isFirst: boolean;
+}
+
+type LoadColumn = Column & { cell(row: LoadRow): string };
+
+export const undisturbedHeading = 'undisturbed';
+
+export function loadChapters(report: SuiteReport, common: CommonChange | undefined): Chapter[] {
+  return [...new Set(report.loads.map(({ state }) => state))].map((state) => {
+    const loads = report.loads.filter((load) => load.state === state);
+    const shown = new Set(report.loads.length === 1 ? loads : shownLoads(loads, report, common));
+    const rows = loads.flatMap((load): LoadRow[] => {
+      const metrics = report.sides.length === 1 ? [] : notableMetrics(load, toleranceOf(load, report));
+      return [metrics[0], ...metrics.slice(1)].map((metric, index) => ({
+        load,
+        metric,
+        isFirst: index === 0,
+      }));
+    });
+    const table = tableOf(rows, columnsOf(loads, report), ({ load }) => ({ isDetail: !shown.has(load) }));
+    const title = `${states[state].title} (${loads.length})`;
+    const folded = loads.filter((load) => !shown.has(load)).map(({ name }) => name);
+    const label = shown.size === 0 ? title : `${folded.length} more`;
+    return {
+      title: [title],
+      parts: [withoutEmptyColumns(table)],
+      ...(folded.length > 0 && { fold: { label, names: shortList(folded, states[state].names) } }),
+    };
+  });
+}
+
+/** `loads` have the same state, and the worst comes first. */
+function shownLoads(
+  loads: readonly LoadReport[],
+  report: SuiteReport,
+  common: CommonChange | undefined,
+): LoadReport[] {
+  const { state } = loads[0]!;
+  const { rows } = states[state];
+  // A regression that passes only because of the load's own tolerance should not be forgotten.
+  if (state === 'passed') return loads.filter((load) => isAccepted(load, report)).slice(0, examples);
+  const telling = loads.filter(({ metrics, reason }) => metrics.length > 0 || reason !== undefined);
+  // The loads that got better are also in the order of the worst first.
+  const ranked = state === 'better' ? telling.toReversed() : telling;
+  const isTogether = common !== undefined && loads.length > examples + 1;
+  if (!isTogether && ranked.length <= rows + 1) return ranked;
+  const standing = ranked.filter(
+    ({ name }, index) => !isTogether || common.apart.has(name) || (state === 'worse' && index < examples),
+  );
+  // A note names a flaw that more time does not cure, so at least one stays in sight.
+  return [...standing.slice(0, rows), ...ranked.filter(({ reason }) => reason !== undefined).slice(0, 1)];
+}
+
+function columnsOf(loads: readonly LoadReport[], report: SuiteReport): LoadColumn[] {
+  const ofLoad = (cell: (load: LoadReport) => string | undefined): Pick<LoadColumn, 'kind' | 'cell'> => ({
+    kind: 'text',
+    cell: ({ load, isFirst }) => (isFirst && cell(load)) || '',
+  });
+  return [
+    { heading: 'load', ...ofLoad(({ name }) => name) },
+    ...(report.sides.length === 1 ? valueColumns(loads) : changeColumns(report)),
+    { heading: 'tolerance', ...ofLoad((one) => (one.tolerance === undefined ? '' : percent(one.tolerance))) },
+    { heading: 'shape', dropRank: 4, ...ofLoad(({ shape, state }) => (state === 'skipped' ? '' : shape)) },
+    {
+      heading: 'where the time went',
+      ...ofLoad(({ name }) => report.profiles?.filter(({ load }) => load === name).map(profileSummary)[0]),
+      kind: 'name',
+      isDetail: true,
+      dropRank: 1,
+    },
+    { heading: 'note', dropRank: 2, movesBelow: true, ...ofLoad(({ reason }) => reason) },
+  ];
+}
+
+function valueColumns(loads: readonly LoadReport[]): LoadColumn[] {
+  const names = new Set(loads.flatMap(({ metrics }) => metrics.map(({ metric }) => metric)));
+  return [...names].map((name) => ({
+    heading: metricTitle(name),
+    cell: ({ load }) =>
+      load.metrics.filter(({ metric }) => metric === name).map((one) => valueText(one, 0))[0] ?? '',
+  }));
+}
+
+function changeColumns(report: SuiteReport): LoadColumn[] {
+  const undisturbed = ({ load, metric }: LoadRow): string => {
+    const change = metric && explainingChange(metric, toleranceOf(load, report));
+    return change ? effectText(change) : '';
+  };
+  return [
+    { heading: 'change', kind: 'text', cell: ({ metric }) => (metric ? metricText(metric) : '') },
+    { heading: undisturbedHeading, kind: 'text', dropRank: 5, movesBelow: true, cell: undisturbed },
+    ...report.sides.map(
+      ({ label }, side): LoadColumn => ({
+        heading: label,
+        isNamed: true,
+        dropRank: 3,
+        cell: ({ metric }) => (metric ? valueText(metric, side) : ''),
+      }),
+    ),
+  ];
+}
