@@ -8,6 +8,7 @@ import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { measurePair } from '../paired/measure-pair.js';
 import { sliceObstacle } from '../paired/slice-obstacle.js';
 import type { Series, SeriesRun } from '../series/series.js';
+import { ProfileBudget, pairCounts } from './profile-budget.js';
 import { Profiler, subjectOf } from './profiler.js';
 import type { Recording } from './recorder.js';
 import { noProfile, saveProfile } from './save-profile.js';
@@ -21,11 +22,12 @@ interface ProfileRequest {
   readonly load?: string;
   /** Set if the comparison has used slices, which overrules any doubt about them. */
   readonly wasSliced?: boolean;
+  /** Shortens the pairs, and limits their number. */
+  readonly budget?: ProfileBudget;
 }
 
-/** The number is fixed, because the intervals allow only one look. A profile that is cut short needs `min`. */
-const pairCounts = { wanted: 8, min: 3 };
 const suiteDurationMsMin = 1000;
+const outOfTime = '--max-time ran out; raise it';
 
 /** Resolves with one profile for each candidate, or for the only side. It never rejects. */
 export async function profileSides(series: Series, request: ProfileRequest): Promise<Profile[]> {
@@ -34,7 +36,7 @@ export async function profileSides(series: Series, request: ProfileRequest): Pro
   try {
     const pairs = await recordPairs(series, request, about.subject);
     if (pairs.length < (sides.length === 1 ? 1 : pairCounts.min))
-      return [noProfile(about, series.isOutOfTime ? '--max-time ran out; raise it' : 'interrupted')];
+      return [noProfile(about, series.isInterrupted ? 'interrupted' : outOfTime)];
     const [baseline, ...candidates] = sides.map(({ label }, at) => ({
       label,
       recordings: pairs.map((pair) => pair[at]!),
@@ -50,18 +52,32 @@ export async function profileSides(series: Series, request: ProfileRequest): Pro
   }
 }
 
-/** Profiles the loads of a suite briefly, and stops at the first that cannot be profiled. */
+/**
+ * Profiles the loads of a suite briefly, and stops at the first that cannot be profiled. `deadlineMs` is a time of
+ * `performance.now()`, or Infinity.
+ */
 export async function profileLoads(
   series: Series,
   loads: readonly { readonly name: string; readonly sides: ProfileRequest['sides'] }[],
-  settings: Pick<ProfileRequest, 'wish' | 'confidence'>,
+  { deadlineMs, ...settings }: Pick<ProfileRequest, 'wish' | 'confidence'> & { readonly deadlineMs: number },
 ): Promise<Profile[]> {
+  const now = (): number => performance.now();
+  if (Number.isFinite(deadlineMs)) series.stopIn(Math.max(0, deadlineMs - now()));
   const profiles: Profile[] = [];
-  for (const load of loads) {
-    const durationMs = Math.max(suiteDurationMsMin, load.sides[0]!.plan.durationMs);
-    const sides = load.sides.map((side) => ({ ...side, plan: { ...side.plan, durationMs } }));
-    profiles.push(...(await profileSides(series, { ...settings, sides, load: load.name, wasSliced: true })));
-    if (profiles.at(-1)!.sides.length === 0) break;
+  for (const [index, { name, sides }] of loads.entries()) {
+    const left = loads.slice(index).map((load) => load.name);
+    const durationMs = Math.max(suiteDurationMsMin, sides[0]!.plan.durationMs);
+    const budget = new ProfileBudget(
+      { sides: sides.length, durationMs, loads: left.length },
+      deadlineMs,
+      now,
+    );
+    const [profile] = await profileSides(series, { ...settings, sides, budget, load: name, wasSliced: true });
+    const notes = profile!.notes.map((note) =>
+      note === outOfTime ? `--max-time left no time to profile ${left.join(', ')}; raise it` : note,
+    );
+    profiles.push({ ...profile!, notes });
+    if (profile!.sides.length === 0) break;
   }
   return profiles;
 }
@@ -73,21 +89,25 @@ function fileName(load: string | undefined): string {
 
 async function recordPairs(
   series: Series,
-  { sides, load, wasSliced }: ProfileRequest,
+  { sides, load, wasSliced, budget }: ProfileRequest,
   subject: Profile['subject'],
 ): Promise<Recording[][]> {
   const wanted = sides.length === 1 ? 1 : pairCounts.wanted;
   const testDir = join(series.folder, '.profiled-runs');
   const shared = new SharedThreads();
   const pairs: Recording[][] = [];
-  let isSliced = sides.length > 1 && (wasSliced || sliceObstacle(sides) === undefined);
-  if (!series.signal.aborted)
-    series.note(`Profiling ${load ?? `the ${subject}`}${wanted === 1 ? '' : ` in ${wanted} pairs`} ...`);
+  const count = wanted === 1 ? '' : ` in ${budget === undefined ? '' : 'up to '}${wanted} pairs`;
+  const triesSlices = sides.length > 1 && (wasSliced || sliceObstacle(sides) === undefined);
+  let isSliced = triesSlices;
   try {
     while (pairs.length < wanted && !series.signal.aborted) {
       const index = pairs.length;
+      const durationMs = budget?.nextDurationMs(index);
+      if (budget !== undefined && durationMs === undefined) break;
+      if (index === 0 && isSliced === triesSlices)
+        series.note(`Profiling ${load ?? `the ${subject}`}${count} ...`);
       const runs = sides.map((side) => {
-        const plan = { ...side.plan, testDir };
+        const plan = { ...side.plan, testDir, durationMs: durationMs ?? side.plan.durationMs };
         return { ...side, plan, profiler: new Profiler(subject) };
       });
       if (isSliced) {

@@ -1,10 +1,14 @@
 // `--suite` of `rkv bench compare` and `rkv bench run`.
+
+import { basename } from 'node:path';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { type SuiteReport, suiteFileName } from '../../../results/suite.js';
-import { withoutAbsolutePaths } from '../../../results/text/portable-paths.js';
+import { profiledLoads } from '../../../results/suite-changes.js';
 import { groupPlans } from '../../config/client-groups.js';
 import { flagText } from '../../config/flags.js';
 import { profileWish } from '../../config/profile-flags.js';
+import { machineFacts, versionFacts } from '../../load/resource-probe.js';
+import { sideCommit } from '../../load/side-commit.js';
 import { plainText } from '../../report/terminal/text-table.js';
 import { describePlace, isExistingStore } from '../../run/store-data/inspect-store.js';
 import {
@@ -14,7 +18,7 @@ import {
   readCompareLine,
 } from '../compare/compare-line.js';
 import { profileLoads, profilesText } from '../profile/index.js';
-import { runSeries } from '../series/run-series.js';
+import { runSeries, type SeriesEnd } from '../series/run-series.js';
 import type { Series } from '../series/series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { assessSuite } from './assess-suite.js';
@@ -29,39 +33,80 @@ const profiledMax = 3;
 const refusedFlags =
   'pairs noisePairs chart ui verbose history dryRun tag note reportInterval coolDown'.split(' ');
 
-/** Resolves with the exit code. */
-export async function runSuite(command: Command, line: CompareLine): Promise<number> {
+interface PreparedSuite {
+  readonly command: Command;
+  readonly given: CompareLine & { suite: string };
+  readonly settings: Settings;
+  readonly plan: SuitePlan;
+}
+
+/** Validates the command line and plans every load, without starting anything. Rejects with a ConfigurationError. */
+export async function prepareSuite(command: Command, line: CompareLine): Promise<PreparedSuite> {
   const { given, settings } = readSuiteLine(command, line);
   const plan = await planSuite(given, settings.tolerances);
-  const { sides } = plan.loads[0]!;
-  if (command === 'run' && sides.length > 1)
+  if (command === 'run' && plan.loads[0]!.sides.length > 1)
     throw new ConfigurationError('bench run measures one store; use bench compare for two');
   if (command === 'run' && profileWish(given) !== undefined && plan.loads.length > profiledMax)
     throw new ConfigurationError(`--profile takes up to ${profiledMax} loads; pick them with --load`);
+  return { command, given, settings, plan };
+}
+
+/** Resolves with the exit code. */
+export async function runSuite(command: Command, line: CompareLine): Promise<number> {
+  const suite = await prepareSuite(command, line);
+  const { given, plan } = suite;
   const { quiet = false, charts = true, junit, name } = given;
   const request = {
     kind: 'suite',
     given: { quiet, charts, junit, verbose: false },
     needs: new SeriesNeeds(plan.loads.flatMap((load) => load.sides)),
-    base: sides[0]!.plan.testDir,
+    base: plan.loads[0]!.sides[0]!.plan.testDir,
     name,
   } as const;
-  return runSeries(request, async (series) => {
-    announceWrites(series, plan);
-    const { found, runsOf } = await assessSuite(series, plan, settings);
-    const report: SuiteReport = { ...found, repeat: repeatCommand(command, given) };
-    if (series.cautions.length > 0) report.cautions = [...series.cautions];
-    const wish = profileWish(given);
-    if (wish !== undefined && !series.isInterrupted) {
-      series.note(plainText(report.conclusion.headline));
-      const worst = worstLoads(report, plan).map((load) => ({ name: load.name, sides: runsOf(load) }));
-      report.profiles = await profileLoads(series, worst, { wish, confidence: settings.confidence });
-    }
-    // Print first, so that a full disk cannot lose results that took long to measure.
-    print(report, given);
+  return runSeries(request, (series) => measureAndReport(series, suite));
+}
+
+async function measureAndReport(
+  series: Series,
+  { command, given, settings, plan }: PreparedSuite,
+): Promise<SeriesEnd> {
+  announceWrites(series, plan);
+  const run = { id: basename(series.folder), name: given.name, startedAt: new Date().toISOString() };
+  const commits = plan.loads[0]!.sides.map((side) => sideCommit(side.plan, side.found.reference));
+  const deadlineMs = performance.now() + (settings.maxTimeMs ?? Number.POSITIVE_INFINITY);
+  const { found, runsOf } = await assessSuite(series, plan, settings);
+  const report: SuiteReport = {
+    ...found,
+    run,
+    machine: machineFacts(),
+    versions: versionFacts(),
+    sides: found.sides.map((side, at) => ({ ...side, commit: commits[at] })),
+    repeat: repeatCommand(command, given),
+  };
+  if (series.cautions.length > 0) report.cautions = [...series.cautions];
+  const wish = series.isInterrupted ? undefined : profileWish(given);
+  // Print first, so that a full disk cannot lose results that took long to measure.
+  if (!given.json) console.log(given.markdown ? suiteMarkdown(report) : suiteText(report));
+  try {
     await series.save(suiteFileName, report);
-    return { conclusion: report.conclusion, isComplete: !series.isInterrupted };
-  });
+    if (wish !== undefined) {
+      const loads = loadsToProfile(report, plan).map((load) => ({ name: load.name, sides: runsOf(load) }));
+      if (given.json) series.note(plainText(report.conclusion.headline));
+      if (loads.length === 0)
+        series.note('No load is slower, so none is profiled. To profile one, pick it with --load.');
+      report.profiles = await profileLoads(series, loads, {
+        wish,
+        confidence: settings.confidence,
+        deadlineMs,
+      });
+      if (!given.json && loads.length > 0) console.log(`\n${profilesText(report.profiles, given)}`);
+      await series.save(suiteFileName, report);
+    }
+  } finally {
+    // The JSON is one document, so it has to wait for the profiles.
+    if (given.json) console.log(JSON.stringify(report, null, 2));
+  }
+  return { conclusion: report.conclusion, isComplete: !series.isInterrupted };
 }
 
 function readSuiteLine(
@@ -106,20 +151,8 @@ function announceWrites(series: Series, { loads, keyPrefix }: SuitePlan): void {
   }
 }
 
-/** A user who picks only a few loads gets their profiles whatever the result. A profile cannot explain memory. */
-function worstLoads(report: SuiteReport, { loads }: SuitePlan): SuiteLoad[] {
-  return report.loads
-    .filter(({ state }) => state === 'worse' || loads.length <= profiledMax)
-    .filter(({ metrics: [first] }) => first !== undefined && !/^store_\w*bytes/.test(first.metric))
+function loadsToProfile(report: SuiteReport, { loads }: SuitePlan): SuiteLoad[] {
+  return profiledLoads(report, loads.length <= profiledMax)
     .slice(0, profiledMax)
     .map(({ name }) => loads.find((load) => load.name === name)!);
-}
-
-function print(report: SuiteReport, { json, markdown }: CompareLine): void {
-  const profiles = profilesText(report.profiles ?? [], { markdown });
-  if (json) console.log(JSON.stringify(report, null, 2));
-  else
-    console.log(
-      `${markdown ? withoutAbsolutePaths(suiteMarkdown(report)) : suiteText(report)}\n\n${profiles}`.trimEnd(),
-    );
 }
