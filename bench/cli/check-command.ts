@@ -18,6 +18,7 @@ import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
 import { redactedCommands, redactPlan, withWrittenCommand } from '../config/redact-plan.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
+import { asksForSuite, type SuiteArguments, suiteFlags } from '../config/suite-flags.js';
 import { prepareTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
 import { checkPort } from '../report/live/open-page.js';
 import { checkRun } from '../run/check-run.js';
@@ -25,17 +26,22 @@ import { prepareRun } from '../run/prepare-run.js';
 import { commandText } from '../workload/custom-commands/command-template.js';
 import { describeSpec } from '../workload/generators/index.js';
 
-type CheckArguments = RunArguments & { file?: string | undefined; connect?: boolean | undefined };
+type CheckArguments = RunArguments &
+  SuiteArguments & { file?: string | undefined; connect?: boolean | undefined };
 
 const configurationExitCode = 3;
 
 export const checkCommand: CommandModule<object, CheckArguments> = {
   command: 'check [file]',
-  describe: 'Check a configuration and print the plan, without running it',
+  describe: 'Check a configuration or a suite and print the plan, without running it',
   builder: (yargs) =>
     declareFlags(
       yargs
-        .positional('file', { type: 'string', describe: 'Configuration file, as for --config' })
+        .positional('file', {
+          type: 'string',
+          describe: 'Configuration file, as for --config, or a suite file',
+        })
+        .options(suiteFlags)
         .option('connect', {
           type: 'boolean',
           describe: 'Also try the driver against the store, with a few keys under a prefix of its own',
@@ -49,6 +55,12 @@ export const checkCommand: CommandModule<object, CheckArguments> = {
 async function check(given: CheckArguments): Promise<number> {
   try {
     const config = await ResolvedConfig.from(given.file ?? given.config);
+    const isSuiteFile =
+      given.file !== undefined && given.suite === undefined && 'loads' in Object(config.config);
+    if (isSuiteFile || asksForSuite(given)) {
+      const line = isSuiteFile ? { suite: given.file } : { config: given.file ?? given.config };
+      return await (await import('./check-suite.js')).checkSuite({ ...given, ...line });
+    }
     checkPort(given.ui ?? '', '--ui');
     const series = testSeriesOf(config, given);
     const runs =

@@ -1,9 +1,15 @@
 // `rkv bench runs`: lists the runs of a results folder, filtered and sorted.
+
+import { basename, dirname } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
+import { counted } from '../../results/format.js';
+import { suiteFileName } from '../../results/suite.js';
 import { formatCount } from '../../results/text/formats.js';
+import { shellWord } from '../../results/text/output-section.js';
 import { runFlags } from '../config/flags.js';
 import { ArgumentReader } from '../experiments/read-arguments.js';
 import { readRuns, type StoredRun } from '../experiments/stored-runs.js';
+import { newestFirst } from '../experiments/stored-series.js';
 import { plainText, startText, textTable } from '../report/terminal/text-table.js';
 import { formatMetricOf, type Metric, metricValue, tooFewOperations } from '../statistics/index.js';
 import { chooseRuns } from './choose-runs.js';
@@ -79,12 +85,12 @@ async function list(given: RunsArguments): Promise<void> {
     given.sort === 'started' || given.sort === 'name' ? given.sort : reader.metric(given.sort, '--sort');
   const limit = reader.number(given.limit, '--limit', { min: 0, max: 1e9, isWhole: true, example: '25' });
   reader.done();
-  const { runs, damaged } = await readRuns(given.results, { nested: given.all });
+  const { runs, damaged, series } = await readRuns(given.results, { nested: given.all });
   const chosen = chooseRuns(runs, { words: given.words, name: given.name, tags: given.tag, where, order });
   const shown = limit === 0 ? chosen : chosen.slice(0, limit);
   console.log(given.json ? JSON.stringify(shown.map(jsonOf), null, 2) : listText(shown, metrics));
   const notes = [
-    ...(runs.length === 0
+    ...(runs.length + series.length === 0
       ? [`There are no runs in ${given.results} yet. Start one with "rkv bench run".`]
       : []),
     ...(runs.length > 0 && chosen.length === 0
@@ -93,10 +99,24 @@ async function list(given: RunsArguments): Promise<void> {
     ...(shown.length < chosen.length
       ? [`${formatCount(chosen.length - shown.length)} more; --limit 0 shows all.`]
       : []),
+    ...seriesNotes(given.all ? series.filter((file) => basename(file) === suiteFileName) : series),
     ...reader.unknownOperations(runs),
     ...damaged.map((message) => `Skipped: ${message}`),
   ];
   for (const note of notes) console.error(note);
+}
+
+function seriesNotes(files: readonly string[]): string[] {
+  if (files.length === 0) return [];
+  const suites = files.filter((file) => basename(file) === suiteFileName).length;
+  const counts = [
+    [suites, 'suite'],
+    [files.length - suites, 'comparison'],
+  ] as const;
+  const what = counts.flatMap(([count, noun]) => (count === 0 ? [] : counted(count, noun))).join(' and ');
+  return [
+    `Not listed: ${what}. To print the newest: rkv bench show ${plainText(shellWord(dirname(newestFirst(files)[0]!)))}`,
+  ];
 }
 
 function jsonOf({ folder, results }: StoredRun) {

@@ -4,24 +4,29 @@ import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { currentName, resolveCurrent } from '../../results/current-run.js';
+import { comparisonFileName } from '../../results/findings.js';
 import { RunFileError, readResults } from '../../results/read-run.js';
 import type { Results } from '../../results/schema.js';
+import { suiteFileName } from '../../results/suite.js';
 
 export interface StoredRun {
   readonly folder: string;
   readonly results: Results;
 }
 
-interface StoredRuns {
+export interface StoredRuns {
   /** Sorted newest first. */
   readonly runs: readonly StoredRun[];
   /** One message for each run whose results.json cannot be read. */
   readonly damaged: readonly string[];
   /** The folders of runs that have no results.json, because they were killed or are still running. */
   readonly unfinished: readonly string[];
+  /** The paths of the result files of suites and comparisons. */
+  readonly series: readonly string[];
 }
 
-const resultsFile = 'results.json';
+export const resultsFile = 'results.json';
+export const seriesFiles = [suiteFileName, comparisonFileName];
 /** The maximum folder depth to search. A comparison keeps the runs of each side in a subfolder. */
 const depthMax = 3;
 /** Limits the number of open files. */
@@ -29,7 +34,8 @@ const batch = 32;
 
 /** With `nested`, the result includes the runs of comparisons and searches. */
 export async function readRuns(base: string, { nested = false } = {}): Promise<StoredRuns> {
-  const found = await runFolders(resolveCurrent(base), nested ? depthMax : 1);
+  const series: string[] = [];
+  const found = await runFolders(resolveCurrent(base), nested ? depthMax : 1, series);
   if (found === undefined)
     throw new ConfigurationError([
       { path: 'results', message: `there is no folder "${base}"; choose another with --results DIR` },
@@ -50,7 +56,7 @@ export async function readRuns(base: string, { nested = false } = {}): Promise<S
     await Promise.all(read);
   }
   runs.sort((a, b) => b.results.run.startedAt.localeCompare(a.results.run.startedAt));
-  return { runs: runs.filter((run) => !isCopyOfLink(run, runs)), damaged, unfinished };
+  return { runs: runs.filter((run) => !isCopyOfLink(run, runs)), damaged, unfinished, series };
 }
 
 /** An archive may have stored `current` as a copy of the latest run, which must not count twice. */
@@ -67,12 +73,16 @@ interface RunFolder {
   readonly isFinished: boolean;
 }
 
-/** Returns undefined if the folder cannot be read. It skips symbolic links, because `current` is an alias of a run. */
-async function runFolders(folder: string, depth: number): Promise<RunFolder[] | undefined> {
+/**
+ * Returns undefined if the folder cannot be read. It skips symbolic links, because `current` is an alias of a run. The
+ * files of suites and comparisons that it passes are added to `series`.
+ */
+async function runFolders(folder: string, depth: number, series: string[]): Promise<RunFolder[] | undefined> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => undefined);
   if (entries === undefined) return undefined;
   const has = (file: string): boolean => entries.some(({ name }) => name === file);
   if (has(resultsFile)) return [{ folder, isFinished: true }];
+  series.push(...seriesFiles.filter(has).map((file) => join(folder, file)));
   const below =
     depth === 0
       ? []
@@ -81,7 +91,7 @@ async function runFolders(folder: string, depth: number): Promise<RunFolder[] | 
     below.map(async ({ name }) => {
       const path = join(folder, name);
       // A subfolder that cannot be listed may hold a run. Reading its results.json reports the error.
-      return (await runFolders(path, depth - 1)) ?? [{ folder: path, isFinished: true }];
+      return (await runFolders(path, depth - 1, series)) ?? [{ folder: path, isFinished: true }];
     }),
   );
   const runs = found.flat();

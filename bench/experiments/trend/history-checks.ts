@@ -11,23 +11,29 @@ import { errorCounts, isErrorJump } from '../compare/compare-errors.js';
 import { clearlyWorse, detailsOf, worseText } from '../series/clearly-worse.js';
 import { ownChecks } from '../series/own-checks.js';
 import { lessWork, workOf } from '../series/same-work.js';
-import { acceptAdvice, type Judgement, judgeTrend, type TrendRules } from './judge-trend.js';
-import { machineOf, type Trend } from './trend.js';
+import {
+  acceptAdvice,
+  type HistoryCheck,
+  type Judgement,
+  type TrendRules,
+  trendChecks,
+} from './judge-trend.js';
+import type { Trend } from './trend.js';
 
-interface HistoryEvidence extends TrendRules {
+interface HistoryEvidence extends TrendRules<Results> {
   readonly trends: readonly Trend[];
   readonly unreadable: readonly string[];
 }
-
-type HistoryCheck = Pick<Check, 'name' | 'outcome' | 'reason'> & { readonly required?: false };
 
 export function historyChecks(evidence: HistoryEvidence): HistoryCheck[] {
   const newest = evidence.all.at(-1);
   if (newest === undefined)
     return [{ name: 'newest run', outcome: 'inconclusive', reason: 'there are no runs' }];
+  const { metric, trends } = evidence;
+  const name = `${metric.name} trend${omitsDeliveries(newest, metric) ? ' of the requests' : ''}`;
   return [
     { name: 'newest run', ...judgeNewestRun(newest, evidence) },
-    ...trendChecks(newest, evidence),
+    ...trendChecks(name, trends, evidence),
     { name: 'error rate', ...judgeErrors(evidence) },
   ];
 }
@@ -49,10 +55,14 @@ function judgeNewestRun(newest: Results, evidence: HistoryEvidence): Judgement {
     (typeof value === 'number'
       ? undefined
       : `${run} has no value of ${metric.name}${value ? `: ${value}` : ''}`) ??
-    (unreadable[0] && `cannot read ${unreadable[0]}; remove that folder if it is not part of this history`);
+    unreadableReason(unreadable);
   return flaw === undefined
     ? { outcome: 'passed', reason: `${run} is usable` }
     : { outcome: 'inconclusive', reason: flaw };
+}
+
+export function unreadableReason([first]: readonly string[]): string | undefined {
+  return first && `cannot read ${first}; remove that folder if it is not part of this history`;
 }
 
 const referenceRuns = 8;
@@ -79,23 +89,6 @@ function shortfallOf(newest: Results, { all, metric }: HistoryEvidence): string 
     (runs) => lessWork(runs.map(workOf), [workOf(newest)], { allowsMisses }) ?? [],
   );
   return less && `the store returned less than in earlier runs: ${less}; ${acceptAdvice(newest)}`;
-}
-
-/** The newest run's machine decides. Another one can add a failure or a warning, but only while it is still in use. */
-function trendChecks(newest: Results, evidence: HistoryEvidence): HistoryCheck[] {
-  const { all, trends, metric, runsNeeded } = evidence;
-  const inUse = all.slice(-runsNeeded).map(machineOf);
-  const name = `${metric.name} trend${omitsDeliveries(newest, metric) ? ' of the requests' : ''}`;
-  return trends.toReversed().flatMap((trend, index): HistoryCheck[] => {
-    const check = {
-      name: trends.length > 1 ? `${name} on ${trend.machine}` : name,
-      ...judgeTrend(trend, evidence),
-    };
-    if (index === 0) return [check];
-    if (check.outcome === 'passed' || !inUse.includes(trend.machine) || trend.runs.length < runsNeeded)
-      return [];
-    return [check.outcome === 'failed' ? check : { ...check, required: false }];
-  });
 }
 
 /** One stall of the machine decides these in a single run, so they are named only if the run before agrees. */

@@ -3,17 +3,22 @@
 import { basename, resolve } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { counted } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
 import { runFlags } from '../../config/flags.js';
-import { unitOf } from '../../statistics/index.js';
+import { type Metric, parseMetric, unitOf, wholeRunMetric } from '../../statistics/index.js';
 import { ArgumentReader } from '../read-arguments.js';
-import { readRuns, type StoredRun } from '../stored-runs.js';
-import { historyOf } from './history.js';
+import { readRuns, type StoredRuns } from '../stored-runs.js';
+import { hasIdPrefix, readSuites, type StoredSuite } from '../stored-series.js';
+import { type History, type HistoryOptions, historyOf } from './history.js';
 import { historyText } from './history-text.js';
+import { suiteHistoryOf } from './suite-history.js';
+import { type Night, nightOf } from './suite-nights.js';
 
 interface HistoryArguments {
   name?: string | undefined;
   results: string;
-  metric: string;
+  metric?: string | undefined;
   confidence: string;
   tolerance?: string | undefined;
   since?: string | undefined;
@@ -25,7 +30,7 @@ interface HistoryArguments {
 
 export const historyCommand: CommandModule<object, HistoryArguments> = {
   command: 'history [name]',
-  describe: 'Show a metric over all runs of a name, and mark statistically significant changes',
+  describe: 'Show a metric over all runs or suites of a name, and mark statistically significant changes',
   builder: (yargs) => options(yargs) as unknown as Argv<HistoryArguments>,
   handler: show,
 };
@@ -40,8 +45,8 @@ function options(yargs: Argv): Argv {
     .option('results', { ...text, default: runFlags.results.default, describe: 'Results folder' })
     .option('metric', {
       ...text,
-      default: 'p99',
-      describe: 'Metric to show, such as rate, errors, p99 or get.p50',
+      describe:
+        "Metric to show, such as rate, errors, p99 or get.p50 (default: p99; for suites, the store's CPU time, or else rate)",
     })
     .option('confidence', {
       ...text,
@@ -75,7 +80,7 @@ function options(yargs: Argv): Argv {
 
 async function show(given: HistoryArguments): Promise<void> {
   const reader = new ArgumentReader();
-  const metric = reader.metric(given.metric, '--metric');
+  const metric = given.metric === undefined ? undefined : reader.metric(given.metric, '--metric');
   const confidence = reader.number(given.confidence, '--confidence', {
     min: 0.5,
     max: 0.99,
@@ -85,46 +90,124 @@ async function show(given: HistoryArguments): Promise<void> {
   const tolerance =
     given.tolerance === undefined ? undefined : reader.percentage(given.tolerance, '--tolerance');
   reader.done();
-  const { runs, damaged, unfinished } = await readRuns(given.results, { nested: true });
-  const name = given.name ?? runs.find(({ results }) => results.run.name !== undefined)?.results.run.name;
-  const own = runs.filter(({ results }) => results.run.name === name).reverse();
-  if (name === undefined || own.length === 0) throw noRuns(given, runs);
+  const stored = await readRuns(given.results, { nested: true });
+  const suites = await readSuites(stored.series);
+  const nights = suites.suites.flatMap((suite) => nightOf(suite) ?? []);
+  const named = [...stored.runs.map(({ results }) => results), ...nights]
+    .filter(({ run }) => run.name !== undefined)
+    .sort((a, b) => b.run.startedAt.localeCompare(a.run.startedAt));
+  const name = given.name ?? named[0]?.run.name;
+  const own = named.filter(({ run }) => run.name === name);
+  if (name === undefined || own.length === 0) throw noRuns(given, named, suites.suites);
+  // A name can pass from single runs to a suite, or back. The newest of them decides what the history is made of.
+  const isSuite = 'loads' in own[0]!;
+  const request = { name, metric, confidence, tolerance, strict: given.strict, since: given.since };
+  const { history, subject, notes } = isSuite
+    ? historyOfSuites(nights, suites.damaged, request)
+    : historyOfRuns(stored, reader, request);
+  process.exitCode = history.conclusion.exitCode;
+  if (given.json) console.log(JSON.stringify(history, null, 2));
+  else console.log(historyText(history, limit === 0 ? history.runs.length : limit));
+  for (const note of notes) console.error(note);
+  const others = own.filter((run) => 'loads' in run !== isSuite).length;
+  if (others > 0)
+    console.error(
+      `Skipped ${counted(others, isSuite ? 'single run' : 'suite')} of this name; give them a name of their own.`,
+    );
+  if (given.chart === undefined) return;
+  const { drawHistory } = await import('../../../charts/index.js');
+  const { statistic } = parseMetric(history.metric) as Metric;
+  await drawHistory({ ...history, ...subject, unit: unitOf(statistic) }, given.chart);
+}
+
+interface HistoryRequest extends Omit<HistoryOptions, 'since' | 'unreadable'> {
+  readonly metric: Metric | undefined;
+  readonly since: string | undefined;
+}
+
+interface FoundHistory {
+  readonly history: History;
+  /** Names the store and the load in the chart. */
+  readonly subject: { latest: Results } | { subject: string };
+  readonly notes: readonly string[];
+}
+
+function historyOfRuns(
+  { runs, damaged, unfinished }: StoredRuns,
+  reader: ArgumentReader,
+  { metric = wholeRunMetric('p99'), ...request }: HistoryRequest,
+): FoundHistory {
+  const own = runs.filter(({ results }) => results.run.name === request.name).reverse();
   // Unfinished runs matter only if they started after the newest finished run. Run IDs begin with the start
   // time, so they sort chronologically.
   const newer = unfinished.filter((folder) => basename(folder) > own.at(-1)!.results.run.id);
   const unreadable = [...damaged, ...newer.map((folder) => `${folder}: the run did not write results.json`)];
-  const history = historyOf(
-    own.map(({ results }) => results),
-    metric,
-    { name, confidence, tolerance, since: acceptedIndex(given.since, own), strict: given.strict, unreadable },
+  const since = acceptedIndex(
+    request.since,
+    own.map(({ folder, results: { run } }) => ({ folder, run })),
   );
-  process.exitCode = history.conclusion.exitCode;
-  if (given.json) console.log(JSON.stringify(history, null, 2));
-  else console.log(historyText(history, limit === 0 ? history.runs.length : limit));
-  for (const note of reader.unknownOperations(own)) console.error(note);
-  for (const message of damaged) console.error(`Skipped: ${message}`);
-  if (given.chart === undefined) return;
-  const { drawHistory } = await import('../../../charts/index.js');
-  await drawHistory({ ...history, unit: unitOf(metric.statistic), latest: own.at(-1)!.results }, given.chart);
+  const all = own.map(({ results }) => results);
+  return {
+    history: historyOf(all, metric, { ...request, since, unreadable }),
+    subject: { latest: all.at(-1)! },
+    notes: [...reader.unknownOperations(own), ...damaged.map((message) => `Skipped: ${message}`)],
+  };
+}
+
+function historyOfSuites(
+  nights: readonly Night[],
+  unreadable: readonly string[],
+  request: HistoryRequest,
+): FoundHistory {
+  const own = nights.filter(({ run }) => run.name === request.name).reverse();
+  const since = acceptedIndex(request.since, own);
+  const history = suiteHistoryOf(own, request.metric, { ...request, since, unreadable });
+  const loads = counted(history.suite!.sharedLoads.length, 'load');
+  return {
+    history,
+    subject: { subject: `${own.at(-1)!.store}  ·  geometric mean of ${loads}` },
+    notes: unreadable.map((message) => `Skipped: ${message}`),
+  };
 }
 
 /** Of several runs that match a prefix, such as a date, the first is accepted. */
-function acceptedIndex(text: string | undefined, runs: readonly StoredRun[]): number | undefined {
+function acceptedIndex(
+  text: string | undefined,
+  runs: readonly Pick<Night, 'folder' | 'run'>[],
+): number | undefined {
   if (text === undefined) return undefined;
   const index = runs.findIndex(
-    ({ folder, results }) => results.run.id.startsWith(text) || resolve(folder) === resolve(text),
+    ({ folder, run }) => hasIdPrefix(run.id, text) || resolve(folder) === resolve(text),
   );
   if (index >= 0 && text !== '') return index;
-  const message = `"${text}" is not a run of this history; give the ID of one, such as ${runs.at(-1)!.results.run.id}`;
+  const message = `"${text}" is not a run of this history; give the ID of one, such as ${runs.at(-1)!.run.id}`;
   throw new ConfigurationError([{ path: '--since', message }]);
 }
 
-function noRuns({ name, results }: HistoryArguments, runs: readonly StoredRun[]): ConfigurationError {
-  const names = [...new Set(runs.flatMap((run) => run.results.run.name ?? []))];
+function noRuns(
+  { name, results }: HistoryArguments,
+  named: readonly Pick<Night, 'run'>[],
+  suites: readonly StoredSuite[],
+): ConfigurationError {
+  const refuse = (message: string): ConfigurationError =>
+    new ConfigurationError([{ path: 'history', message }]);
+  if (
+    suites.some(
+      ({ report: { run, sides } }) => sides.length > 1 && run?.name && run.name === (name ?? run.name),
+    )
+  )
+    return refuse(
+      'comparisons of suites form no history, because each has its own baseline; measure one store with "rkv bench run --suite", or print a comparison with "rkv bench show"',
+    );
+  const names = [...new Set(named.map(({ run }) => run.name))];
   const known =
     names.length === 0
       ? 'name your runs with "rkv bench run --name NAME"'
       : `available names: ${names.join(', ')}`;
   const what = name === undefined ? 'no run has a name' : `no run is named "${name}"`;
-  return new ConfigurationError([{ path: 'history', message: `${what} in ${results}; ${known}` }]);
+  const areOld = suites.some(({ report }) => report.run === undefined);
+  const old = areOld
+    ? '. Suites of older releases saved neither their name nor their machine, so they form no history'
+    : '';
+  return refuse(`${what} in ${results}; ${known}${old}`);
 }

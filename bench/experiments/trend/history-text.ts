@@ -1,12 +1,12 @@
 // Renders a history for the terminal: a bar for each run, a line at each change, and the checks.
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
-import { counted } from '../../../results/format.js';
+import { counted, shortList } from '../../../results/format.js';
 import { coloursFor } from '../../../results/text/colours.js';
 import { checkLines, headlineLine } from '../../report/terminal/check-lines.js';
 import { plainText, startText } from '../../report/terminal/text-table.js';
 import { formatMetricOf, type Metric, parseMetric } from '../../statistics/index.js';
 import { levelText } from '../compare/comparison-text.js';
-import type { History, HistoryChange } from './history.js';
+import type { History, HistoryChange, LoadChange } from './history.js';
 
 const pc = coloursFor(process.stdout);
 const barWidth = 32;
@@ -14,7 +14,7 @@ const eighths = ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'];
 
 /** Draws bars for the newest `shown` runs. Earlier changes are still listed. */
 export function historyText(history: History, shown: number): string {
-  const { name, metric, runs, changes, confidence, leftOut, since, conclusion } = history;
+  const { name, metric, runs, changes, confidence, leftOut, since, suite, conclusion } = history;
   const { statistic } = parseMetric(metric) as Metric;
   const first = Math.max(0, runs.length - shown);
   const texts = runs.map((run) => formatMetricOf(run.value, statistic, run.tooFewOperations));
@@ -45,15 +45,42 @@ export function historyText(history: History, shown: number): string {
     pc.bold(
       `${metric} of ${plainText(name)}, ${counted(runs.length, 'run')}${since === undefined ? '' : ` since ${plainText(since)}`}`,
     ),
+    ...(suite === undefined
+      ? []
+      : [`  The geometric mean of the ${counted(suite.sharedLoads.length, 'load')} that all runs share`]),
     ...(first === 0 ? [] : [`  ${counted(first, 'older run')} not shown; --limit 0 shows all`]),
     ...lines,
     '',
+    ...loadLines(suite?.loadChanges ?? []),
     ...(runs.length < history.runsNeeded
       ? []
-      : [`${counted(changes.length, 'significant change')} at ${levelText(confidence)} confidence.`]),
-    ...(leftOut === 0 ? [] : [`Skipped ${counted(leftOut, 'run')}: INVALID, or without ${metric}.`]),
+      : [
+          `${counted(changes.length, 'significant change')}${suite ? ' of the mean' : ''} at ${levelText(confidence)} confidence.`,
+        ]),
+    ...(leftOut === 0
+      ? []
+      : [`Skipped ${counted(leftOut, 'run')}: ${suite ? 'interrupted' : 'INVALID'}, or without ${metric}.`]),
     ...checkLines(conclusion.checks.filter((check) => !ungated.includes(check))),
   ].join('\n');
+}
+
+/** Loads that changed in the same run and the same direction share a line, with the largest change first. */
+function loadLines(changes: readonly LoadChange[]): string[] {
+  const groups = new Map<string, LoadChange[]>();
+  for (const change of changes.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt))) {
+    const key = `${change.id} ${change.finding}`;
+    groups.set(key, [...(groups.get(key) ?? []), change]);
+  }
+  const lines = [...groups.values()].map((group) => {
+    const { startedAt, finding } = group[0]!;
+    const loads = group
+      .toSorted((a, b) => Math.abs(b.effect) - Math.abs(a.effect))
+      .map(({ load, effect }) => `${plainText(load)} ${formatChange(effect)}`);
+    return (finding === 'better' ? pc.green : pc.red)(
+      `  ${startText(startedAt)}: ${finding}: ${shortList(loads, 75)}`,
+    );
+  });
+  return lines.length === 0 ? [] : ['Loads that changed:', ...lines, ''];
 }
 
 function changeLines(

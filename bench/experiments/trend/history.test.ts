@@ -41,6 +41,14 @@ test('marks a change with its size, its interval, and what else changed', () => 
   expect(text.match(/█/g)!.length).toBeGreaterThan(10);
 });
 
+test('a change is marked at its first run, although that is the mildest of its level', () => {
+  const p99s = [
+    5.01, 5.03, 5.02, 5.04, 5, 5.05, 5.02, 5.01, 6, 6.03, 6.02, 6.05, 6.01, 6.04, 6.02, 6.03, 6.06, 6.01,
+  ];
+  const all = p99s.map((value) => syntheticRun({ p99: value }));
+  expect(historyOf(all, p99, options).changes).toMatchObject([{ at: 8 }]);
+});
+
 test('says when there are too few runs, and skips invalid ones', () => {
   const few = runs(7, 3);
   few[0]!.verdict = { kind: 'INVALID', reasons: [] };

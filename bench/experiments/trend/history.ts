@@ -7,7 +7,7 @@ import { changePointValuesMin } from '../../statistics/change-points.js';
 import { type Metric, metricValue, tooFewOperations } from '../../statistics/index.js';
 import { settingDifferences } from '../compare/setting-differences.js';
 import { historyChecks, ungatedHistoryChecks } from './history-checks.js';
-import { machineOf, type TrendChange, trendsOf } from './trend.js';
+import { machineOf, runMeasure, type Trend, type TrendChange, trendsOf } from './trend.js';
 
 interface HistoryRun {
   readonly id: string;
@@ -29,6 +29,15 @@ export interface HistoryChange extends TrendChange {
   readonly differences: readonly string[];
 }
 
+/** A change in one load of a suite. */
+export interface LoadChange extends Omit<TrendChange, 'at'> {
+  readonly load: string;
+  readonly metric: string;
+  /** The first run after the change. */
+  readonly id: string;
+  readonly startedAt: string;
+}
+
 export interface History {
   readonly name: string;
   readonly metric: string;
@@ -44,10 +53,12 @@ export interface History {
   readonly leftOut: number;
   /** The minimum number of runs needed to detect a change of any size. */
   readonly runsNeeded: number;
+  /** Set for a history of suites, whose values are the geometric mean of `sharedLoads`. */
+  readonly suite?: { readonly sharedLoads: readonly string[]; readonly loadChanges: readonly LoadChange[] };
   readonly conclusion: Conclusion;
 }
 
-interface HistoryOptions {
+export interface HistoryOptions {
   readonly name: string;
   readonly confidence: number;
   /** A regression up to this share passes. Without it, any significant regression fails. */
@@ -67,18 +78,11 @@ export function historyOf(
   { name, confidence, tolerance, since, strict = false, unreadable = [] }: HistoryOptions,
 ): History {
   const [earlier, all] = [named.slice(0, since ?? 0), named.slice(since)];
-  const trends = trendsOf(all, metric, confidence);
-  const valid = new Set(trends.flatMap(({ runs }) => runs));
-  const kept = all.filter((run) => valid.has(run));
-  const changes = trends.flatMap(({ runs, changes }) =>
-    changes.map(({ at, ...change }) => ({
-      at: kept.indexOf(runs[at]!),
-      ...change,
-      differences: runDifferences(runs[at - 1]!, runs[at]!),
-    })),
-  );
+  const measure = runMeasure(metric);
+  const trends = trendsOf(all, measure, confidence);
+  const { kept, changes } = mergeTrends(all, trends, runDifferences);
   const runsNeeded = changePointValuesMin(1 - confidence);
-  const evidence = { all, earlier, trends, metric, confidence, tolerance, runsNeeded, unreadable };
+  const evidence = { ...measure, all, earlier, trends, confidence, tolerance, runsNeeded, unreadable };
   const gated = historyChecks(evidence).map((check) => ({ required: strict, ...check }));
   // After a failure, whatever else is worse is mostly a consequence.
   const ungated = gated.some(({ outcome }) => outcome === 'failed') ? [] : ungatedHistoryChecks(evidence);
@@ -89,13 +93,31 @@ export function historyOf(
     tolerance,
     since: since === undefined ? undefined : all[0]?.run.id,
     runs: kept.map((run) => historyRun(run, metric)),
-    changes: changes.sort((a, b) => a.at - b.at),
+    changes,
     leftOut: all.length - kept.length,
     runsNeeded,
     conclusion: conclude(
       [...gated, ...ungated].map((check) => ({ kind: 'history', required: false, ...check })),
     ),
   };
+}
+
+/** Returns the runs and the changes of all machines in one order. */
+export function mergeTrends<Run>(
+  all: readonly Run[],
+  trends: readonly Trend<Run>[],
+  differencesOf: (a: Run, b: Run) => string[],
+): { kept: Run[]; changes: HistoryChange[] } {
+  const valid = new Set(trends.flatMap(({ runs }) => runs));
+  const kept = all.filter((run) => valid.has(run));
+  const changes = trends.flatMap(({ runs, changes }) =>
+    changes.map(({ at, ...change }) => ({
+      at: kept.indexOf(runs[at]!),
+      ...change,
+      differences: differencesOf(runs[at - 1]!, runs[at]!),
+    })),
+  );
+  return { kept, changes: changes.sort((a, b) => a.at - b.at) };
 }
 
 function historyRun(results: Results, metric: Metric): HistoryRun {
@@ -113,18 +135,25 @@ function historyRun(results: Results, metric: Metric): HistoryRun {
 
 const commitLength = 10;
 
-/** Lists the differences that may have caused a change. */
 function runDifferences(a: Results, b: Results): string[] {
-  const commit = ({ versions }: Results): string => (versions.commit ?? 'none').slice(0, commitLength);
-  const facts: readonly (readonly [name: string, of: (results: Results) => string])[] = [
-    ['commit', commit],
-    ['store', ({ target }) => target.description],
+  const facts = (results: Results): RunFacts => ({ ...results, store: results.target.description });
+  return [...factDifferences(facts(a), facts(b)), ...settingDifferences([a], [b])];
+}
+
+export interface RunFacts {
+  readonly store: string;
+  readonly versions: Results['versions'];
+  readonly machine: Pick<Results['machine'], 'os'>;
+}
+
+/** Lists the differences that may have caused a change. */
+export function factDifferences(a: RunFacts, b: RunFacts): string[] {
+  const facts: readonly (readonly [name: string, of: (run: RunFacts) => string])[] = [
+    ['commit', ({ versions }) => (versions.commit ?? 'none').slice(0, commitLength)],
+    ['store', ({ store }) => store],
     ['rkv', ({ versions }) => versions.rkv],
     ['Node.js', ({ versions }) => versions.node],
     ['system', ({ machine }) => machine.os],
   ];
-  return [
-    ...facts.flatMap(([name, of]) => (of(a) === of(b) ? [] : [`${name} (${of(a)} and ${of(b)})`])),
-    ...settingDifferences([a], [b]),
-  ];
+  return facts.flatMap(([name, of]) => (of(a) === of(b) ? [] : [`${name} (${of(a)} and ${of(b)})`]));
 }

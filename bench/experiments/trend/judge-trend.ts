@@ -2,36 +2,62 @@
 import type { Check } from '../../../results/checks.js';
 import { formatChange } from '../../../results/findings.js';
 import { counted, percent } from '../../../results/format.js';
-import type { Results } from '../../../results/schema.js';
-import { comparisonBlocker } from '../../judge/evidence.js';
-import { isHigherBetter, type Metric, mean } from '../../statistics/index.js';
+import { isHigherBetter, type Metric, mean, studentQuantile } from '../../statistics/index.js';
 import { defaultMargin } from '../compare/comparison.js';
-import { type Trend, typicalShift, valuesOn } from './trend.js';
+import { type Measure, machineOf, type Trend, type TrendRun, typicalShift, valuesOn } from './trend.js';
 
-export interface TrendRules {
+export interface TrendRules<Run> extends Measure<Run> {
   /** Every run of the history, oldest first, including invalid runs. */
-  readonly all: readonly Results[];
+  readonly all: readonly Run[];
   /** The runs before the accepted one. */
-  readonly earlier: readonly Results[];
-  readonly metric: Metric;
+  readonly earlier: readonly Run[];
   readonly confidence: number;
   readonly tolerance: number | undefined;
   readonly runsNeeded: number;
 }
 
 export type Judgement = Pick<Check, 'outcome' | 'reason'>;
-type Level = Pick<Trend, 'runs' | 'values'>;
+export type HistoryCheck = Pick<Check, 'name' | 'outcome' | 'reason'> & { readonly required?: false };
+type Level<Run> = Pick<Trend<Run>, 'runs' | 'values'>;
 
 /** The newest run is an outlier if it is this many standard deviations worse than the best quartile of a level. */
 const outlierDeviations = 4;
 /** A run that is worse by more than this fraction is an outlier, however noisy the history is. */
 const outlierChangeMax = 0.5;
 
-export function acceptAdvice({ run }: Results): string {
+export function acceptAdvice({ run }: TrendRun): string {
   return `to accept that, use --since ${run.id}`;
 }
 
-export function judgeTrend(trend: Trend, rules: TrendRules): Judgement {
+/** The newest run's machine decides. Another one can add a failure or a warning, but only while it is still in use. */
+export function trendChecks<Run extends TrendRun>(
+  name: string,
+  trends: readonly Trend<Run>[],
+  rules: TrendRules<Run>,
+): HistoryCheck[] {
+  const { all, runsNeeded } = rules;
+  const inUse = all.slice(-runsNeeded).map(machineOf);
+  return trends.toReversed().flatMap((trend, index): HistoryCheck[] => {
+    const check = {
+      name: trends.length > 1 ? `${name} on ${trend.machine}` : name,
+      ...judgeTrend(trend, rules),
+    };
+    if (index === 0) return [check];
+    if (check.outcome === 'passed' || !inUse.includes(trend.machine) || trend.runs.length < runsNeeded)
+      return [];
+    return [check.outcome === 'failed' ? check : { ...check, required: false }];
+  });
+}
+
+export function hasEnoughRuns<Run extends TrendRun>(trend: Trend<Run>, rules: TrendRules<Run>): boolean {
+  const { all, earlier, runsNeeded } = rules;
+  const hasReference = trend.runs.length > 1 || trend.runs[0] === all[0];
+  return (
+    hasReference && valuesOn(trend.machine, earlier, rules).values.length + trend.values.length >= runsNeeded
+  );
+}
+
+function judgeTrend<Run extends TrendRun>(trend: Trend<Run>, rules: TrendRules<Run>): Judgement {
   const levels = [0, ...trend.changes.map(({ at }) => at)].map((from, index, starts) =>
     partOf(trend, from, starts[index + 1]),
   );
@@ -39,15 +65,15 @@ export function judgeTrend(trend: Trend, rules: TrendRules): Judgement {
   if (rules.tolerance === undefined)
     return judgeLatestChange(trend, levels, rules) ?? judgeNewest(trend, current, current, rules);
   // The tolerance counts from the best level, so that small steps add up.
-  const typicalCost = ({ values }: Level): number => quantile(costsOf(values, rules.metric), 0.5);
+  const typicalCost = ({ values }: Level<Run>): number => quantile(costsOf(values, rules.metric), 0.5);
   const best = levels.reduce((a, b) => (typicalCost(b) <= typicalCost(a) ? b : a));
   return judgeDistance(best, current, rules) ?? judgeNewest(trend, best, current, rules);
 }
 
-function judgeLatestChange(
-  { changes }: Trend,
-  levels: readonly Level[],
-  rules: TrendRules,
+function judgeLatestChange<Run extends TrendRun>(
+  { changes }: Trend<Run>,
+  levels: readonly Level<Run>[],
+  rules: TrendRules<Run>,
 ): Judgement | undefined {
   const latest = changes.at(-1);
   if (latest?.finding === 'worse')
@@ -63,7 +89,11 @@ function judgeLatestChange(
   };
 }
 
-function judgeDistance(best: Level, current: Level, rules: TrendRules): Judgement | undefined {
+function judgeDistance<Run extends TrendRun>(
+  best: Level<Run>,
+  current: Level<Run>,
+  rules: TrendRules<Run>,
+): Judgement | undefined {
   if (best === current) return undefined;
   const { metric, confidence, tolerance = 0 } = rules;
   const { effect, interval } = typicalShift(best.values, current.values, confidence);
@@ -81,7 +111,12 @@ function judgeDistance(best: Level, current: Level, rules: TrendRules): Judgemen
   };
 }
 
-function regression(before: Level, after: Level, change: string, rules: TrendRules): Judgement {
+function regression<Run extends TrendRun>(
+  before: Level<Run>,
+  after: Level<Run>,
+  change: string,
+  rules: TrendRules<Run>,
+): Judgement {
   const reason = `worse in the last ${counted(after.runs.length, 'run')}, ${change}`;
   const excuse = blockerOf(before, after, 'worse', rules);
   return excuse === undefined
@@ -90,11 +125,15 @@ function regression(before: Level, after: Level, change: string, rules: TrendRul
 }
 
 /** A change becomes significant only after several runs, so the newest run is also held against `usual`. */
-function judgeNewest(trend: Trend, usual: Level, current: Level, rules: TrendRules): Judgement {
-  const { all, earlier, metric, runsNeeded } = rules;
-  const before = valuesOn(trend.machine, earlier, metric).values;
-  const hasReference = trend.runs.length > 1 || trend.runs[0] === all[0];
-  if (!hasReference || before.length + trend.values.length < runsNeeded) {
+function judgeNewest<Run extends TrendRun>(
+  trend: Trend<Run>,
+  usual: Level<Run>,
+  current: Level<Run>,
+  rules: TrendRules<Run>,
+): Judgement {
+  const { earlier, metric, runsNeeded } = rules;
+  const before = valuesOn(trend.machine, earlier, rules).values;
+  if (!hasEnoughRuns(trend, rules)) {
     const needed = Math.max(2, runsNeeded - before.length);
     return {
       outcome: 'inconclusive',
@@ -127,11 +166,12 @@ function judgeNewest(trend: Trend, usual: Level, current: Level, rules: TrendRul
  * Returns how much worse one run may be. Noise is estimated from the differences between consecutive values, so a
  * recent shift that is not yet significant does not distort it.
  */
-function allowedCost(values: readonly number[], { metric, tolerance }: TrendRules): number {
+function allowedCost<Run extends TrendRun>(values: readonly number[], rules: TrendRules<Run>): number {
+  const { metric, tolerance } = rules;
   const costs = costsOf(values, metric);
   const steps = costs.slice(1).map((cost, index) => Math.abs(cost - costs[index]!));
   // For normal noise, the median absolute difference of two values is 0.95 standard deviations.
-  const noise = outlierDeviations * (quantile(steps, 0.5) / 0.95);
+  const noise = deviationsAllowed(steps.length, rules) * (quantile(steps, 0.5) / 0.95);
   const margin =
     tolerance === undefined
       ? Math.log1p(defaultMargin)
@@ -139,19 +179,27 @@ function allowedCost(values: readonly number[], { metric, tolerance }: TrendRule
   return Math.max(margin, Math.min(noise, Math.log1p(outlierChangeMax)));
 }
 
+/** Among many trends, some always have a high newest value and a low estimate of their noise. */
+function deviationsAllowed<Run>(steps: number, { peers, confidence }: TrendRules<Run>): number {
+  if (peers === undefined) return outlierDeviations;
+  // The median of the differences is about as precise as a standard deviation of a third as many values.
+  const degrees = Math.max(2, Math.round(steps / 3));
+  return Math.max(outlierDeviations, 1 + studentQuantile(1 - (1 - confidence) / peers, degrees));
+}
+
 /** Describes a flaw of the runs that blocks the claim. */
-function blockerOf(
-  before: Level,
-  after: Level,
+function blockerOf<Run extends TrendRun>(
+  before: Level<Run>,
+  after: Level<Run>,
   is: 'worse' | 'no worse',
-  rules: TrendRules,
+  rules: TrendRules<Run>,
 ): string | undefined {
   const { metric, tolerance = is === 'worse' ? 0 : defaultMargin } = rules;
   const sizes = { baseline: mean(before.values), candidate: mean(after.values), tolerance };
-  return comparisonBlocker(before.runs, after.runs, { metric, is, sizes });
+  return rules.blocker?.(before.runs, after.runs, { metric, is, sizes });
 }
 
-function partOf({ runs, values }: Level, from: number, to?: number): Level {
+function partOf<Run extends TrendRun>({ runs, values }: Level<Run>, from: number, to?: number): Level<Run> {
   return { runs: runs.slice(from, to), values: values.slice(from, to) };
 }
 

@@ -2,7 +2,7 @@
 // different machines are never compared, because their difference would both hide regressions and pass for one.
 import { counted } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
-import { isInvalid } from '../../judge/evidence.js';
+import { comparisonBlocker, isInvalid } from '../../judge/evidence.js';
 import {
   changePoints,
   comparableValue,
@@ -12,6 +12,8 @@ import {
   metricValue,
 } from '../../statistics/index.js';
 import { normalQuantile, unbounded } from '../../statistics/significance.js';
+import { confirmedPoints } from './confirmed-points.js';
+import { locatedPoints } from './located-points.js';
 
 export interface Shift {
   /** The typical relative change, (after - before) / before. */
@@ -27,38 +29,74 @@ export interface TrendChange extends Shift {
   readonly pValue: number;
 }
 
-export interface Trend {
+/** A run of a history, which may be a whole suite. */
+export interface TrendRun {
+  readonly run: Pick<Results['run'], 'id' | 'startedAt'>;
+  readonly machine: Pick<Results['machine'], 'cpu' | 'cpus'>;
+}
+
+/** What a trend follows. */
+export interface Measure<Run> {
+  readonly metric: Metric;
+  /** Returns undefined for a run that is invalid or lacks the metric. */
+  valueIn(run: Run): number | undefined;
+  /** Describes a flaw of the runs that blocks the claim. */
+  blocker?(
+    before: readonly Run[],
+    after: readonly Run[],
+    claim: Parameters<typeof comparisonBlocker>[2],
+  ): string | undefined;
+  /** Set if this many trends share the error rate. */
+  readonly peers?: number;
+}
+
+export interface Trend<Run = Results> {
   readonly machine: string;
   /** The valid runs that measured the metric, oldest first, and its value in each of them. */
-  readonly runs: readonly Results[];
+  readonly runs: readonly Run[];
   readonly values: readonly number[];
   readonly changes: readonly TrendChange[];
 }
 
+export function runMeasure(metric: Metric): Measure<Results> {
+  const valueIn = (run: Results): number | undefined => {
+    const value = metricValue(run, metric);
+    return typeof value === 'number' && !isInvalid(run) ? value : undefined;
+  };
+  return { metric, valueIn, blocker: comparisonBlocker };
+}
+
 /** Memory and the kernel are left out, because they vary a little between machines of the same type. */
-export function machineOf({ machine }: Results): string {
+export function machineOf({ machine }: TrendRun): string {
   return `${machine.cpu}, ${counted(machine.cpus, 'core')}`;
 }
 
-export function valuesOn(
+export function valuesOn<Run extends TrendRun>(
   machine: string,
-  all: readonly Results[],
-  metric: Metric,
-): Pick<Trend, 'runs' | 'values'> {
+  all: readonly Run[],
+  { metric, valueIn }: Measure<Run>,
+): Pick<Trend<Run>, 'runs' | 'values'> {
   const kept = all.flatMap((run) => {
-    const value = machineOf(run) === machine && metricValue(run, metric);
-    return typeof value === 'number' && !isInvalid(run)
-      ? [{ run, value: comparableValue(value, metric) }]
-      : [];
+    const value = machineOf(run) === machine ? valueIn(run) : undefined;
+    return value === undefined ? [] : [{ run, value: comparableValue(value, metric) }];
   });
   return { runs: kept.map(({ run }) => run), values: kept.map(({ value }) => value) };
 }
 
 /** Returns one trend for each kind of machine. That of the newest run is the last. */
-export function trendsOf(all: readonly Results[], metric: Metric, confidence: number): Trend[] {
+export function trendsOf<Run extends TrendRun>(
+  all: readonly Run[],
+  measure: Measure<Run>,
+  confidence: number,
+): Trend<Run>[] {
+  const { metric, peers } = measure;
   return [...new Set(all.map(machineOf).reverse())].reverse().map((machine) => {
-    const { runs, values } = valuesOn(machine, all, metric);
-    const changes = changePoints(values, 1 - confidence).map(({ at, pValue }, index, found): TrendChange => {
+    const { runs, values } = valuesOn(machine, all, measure);
+    const logs = values.map(logarithm);
+    const candidates = locatedPoints(logs, changePoints(values, 1 - confidence));
+    const points =
+      peers === undefined ? candidates : confirmedPoints(logs, candidates, (1 - confidence) / peers);
+    const changes = points.map(({ at, pValue }, index, found): TrendChange => {
       const before = values.slice(found[index - 1]?.at ?? 0, at);
       const shift = typicalShift(before, values.slice(at, found[index + 1]?.at), confidence);
       return {

@@ -1,0 +1,57 @@
+// Finds the stored run, comparison or suite that the user names.
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import * as z from 'zod';
+import { ConfigurationError } from '../../platform/configuration-error.js';
+import { currentName, resolveCurrent } from '../../results/current-run.js';
+import { type ComparisonRecord, comparisonReportSchema } from '../../results/findings.js';
+import { readJson, readResults } from '../../results/read-run.js';
+import { type SuiteReport, suiteFileName, suiteReportSchema } from '../../results/suite.js';
+import { findRun, readRuns, resultsFile, type StoredRun, seriesFiles } from './stored-runs.js';
+import { hasIdPrefix, newestFirst, readSuites } from './stored-series.js';
+
+/** `json` is the whole file. */
+export type StoredResult =
+  | ({ readonly kind: 'run' } & StoredRun)
+  | { readonly kind: 'suite'; readonly report: SuiteReport; readonly json: object }
+  | { readonly kind: 'comparison'; readonly report: ComparisonRecord; readonly json: object };
+
+/**
+ * `text` is a folder, a JSON file, an ID, a prefix of an ID, or a name, which selects the newest result that has it.
+ * Rejects with a ConfigurationError or a RunFileError.
+ */
+export async function findResult(text: string, base: string): Promise<StoredResult> {
+  const file = [text, join(base, text)]
+    .map(resolveCurrent)
+    .flatMap((path) => [
+      ...(path.endsWith('.json') ? [path] : []),
+      ...[resultsFile, ...seriesFiles].map((name) => join(path, name)),
+    ])
+    .find((path) => existsSync(path) && statSync(path).isFile());
+  if (file !== undefined) return readResult(file);
+  const { runs, series } = await readRuns(base, { nested: true }).catch(() => ({ runs: [], series: [] }));
+  const run = runs.find(({ results }) => results.run.name === text);
+  const suite = (await readSuites(series)).suites.find(({ report }) => report.run?.name === text);
+  if (suite !== undefined && suite.report.run!.startedAt > (run?.results.run.startedAt ?? ''))
+    return readResult(join(suite.folder, suiteFileName));
+  if (run !== undefined) return { kind: 'run', ...run };
+  // Only runs move the link, so a folder of suites and comparisons has none.
+  if (text === currentName && series.length > 0 && !existsSync(resolveCurrent(join(base, text))))
+    return readResult(newestFirst(series)[0]!);
+  const matches = series.filter((path) => hasIdPrefix(basename(dirname(path)), text));
+  if (matches.length === 0 || runs.some(({ results }) => results.run.id.startsWith(text)))
+    return { kind: 'run', ...(await findRun(text, base)) };
+  if (matches.length === 1) return readResult(matches[0]!);
+  const message = `"${text}" matches ${matches.length} results in ${base}; use a longer prefix`;
+  throw new ConfigurationError([{ path: 'run', message }]);
+}
+
+/** The content decides, because the output of `--json` can be saved under any name. */
+async function readResult(file: string): Promise<StoredResult> {
+  const json = await readJson(file, z.record(z.string(), z.unknown()));
+  if ('loads' in json || basename(file) === suiteFileName)
+    return { kind: 'suite', report: await readJson(file, suiteReportSchema), json };
+  if ('baseline' in json)
+    return { kind: 'comparison', report: await readJson(file, comparisonReportSchema), json };
+  return { kind: 'run', folder: dirname(file), results: await readResults(file) };
+}

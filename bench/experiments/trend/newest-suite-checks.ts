@@ -1,0 +1,74 @@
+// Checks the newest suite of a history for what no trend shows: loads that broke, vanished or were not measured.
+import { shortList } from '../../../results/format.js';
+import type { LoadReport } from '../../../results/suite.js';
+import type { Metric } from '../../statistics/index.js';
+import { unreadableReason } from './history-checks.js';
+import { acceptAdvice, type HistoryCheck, type Judgement } from './judge-trend.js';
+import { isInterrupted, type Night } from './suite-nights.js';
+
+interface Evidence {
+  readonly metric: Metric;
+  /** The loads in the mean. */
+  readonly sharedLoads: readonly string[];
+  readonly unreadable: readonly string[];
+}
+
+const namesLengthMax = 120;
+
+/** `all` is sorted oldest first, and is not empty. */
+export function newestSuiteChecks(all: readonly Night[], evidence: Evidence): HistoryCheck[] {
+  const noted = [...all.at(-1)!.loads.values()].filter(({ state, reason }) => state === 'measured' && reason);
+  const warnings = noted.length === 0 ? [] : [{ name: 'flawed loads', reason: loadsText(noted) }];
+  return [
+    { name: 'newest run', ...(failureOf(all) ?? doubtOf(all, evidence)) },
+    ...warnings.map((warning) => ({ ...warning, outcome: 'inconclusive', required: false }) as const),
+  ];
+}
+
+function failureOf(all: readonly Night[]): Judgement | undefined {
+  const newest = all.at(-1)!;
+  const loads = [...newest.loads.values()];
+  const broken = loads.filter(({ state }) => state === 'broken');
+  if (broken.length > 0) return { outcome: 'failed', reason: `broken: ${loadsText(broken)}` };
+  // On one store, a command that is now rejected looks like one that the store never had.
+  const measured = measuredNames(all);
+  const lost = loads.filter(({ name, state }) => state === 'skipped' && measured.has(name));
+  if (lost.length === 0) return undefined;
+  return { outcome: 'failed', reason: `can no longer run ${loadsText(lost)}; ${acceptAdvice(newest)}` };
+}
+
+function doubtOf(all: readonly Night[], { metric, sharedLoads, unreadable }: Evidence): Judgement {
+  const newest = all.at(-1)!;
+  const run = `run ${newest.run.id}`;
+  const loads = [...newest.loads.values()];
+  const undecided = loads.filter(({ state }) => state === 'undecided');
+  const vanished = [...measuredNames(all)].filter((name) => !newest.loads.has(name));
+  const metrics = new Set(loads.flatMap((load) => load.metrics.map((one) => one.metric)));
+  const known = metrics.size === 0 ? '' : `; its loads have ${[...metrics].join(', ')}`;
+  const doubt = [
+    isInterrupted(newest) && `${run} was interrupted`,
+    undecided.length > 0 && `${run} did not measure ${loadsText(undecided)}`,
+    vanished.length > 0 && `${run} lacks ${shortList(vanished, namesLengthMax)}; ${acceptAdvice(newest)}`,
+    !metrics.has(metric.name) && `${run} has no value of ${metric.name}${known}`,
+    sharedLoads.length === 0 && `no load is the same in all runs; ${acceptAdvice(newest)}`,
+    unreadableReason(unreadable),
+  ].find(Boolean);
+  return doubt
+    ? { outcome: 'inconclusive', reason: doubt }
+    : { outcome: 'passed', reason: `${run} is usable` };
+}
+
+function measuredNames(all: readonly Night[]): Set<string> {
+  return new Set(
+    all.flatMap(({ loads }) =>
+      [...loads.values()].flatMap(({ name, state }) => (state === 'measured' ? name : [])),
+    ),
+  );
+}
+
+/** Gives the reason of the first load, since the others mostly have the same. */
+function loadsText(loads: readonly LoadReport[]): string {
+  const [{ reason }] = loads as [LoadReport];
+  const names = loads.map(({ name }, index) => (index === 0 && reason ? `${name} (${reason})` : name));
+  return shortList(names, namesLengthMax);
+}

@@ -1,0 +1,178 @@
+// Tracks the suites with the same name: the geometric mean of their loads, and each load by itself. The mean gets half of
+// the error rate, and the loads share the other half. This module does no I/O.
+import { conclude } from '../../../results/checks.js';
+import { counted, shortList } from '../../../results/format.js';
+import type { LoadReport } from '../../../results/suite.js';
+import { changePointValuesMin } from '../../statistics/change-points.js';
+import { type Metric, parseMetric, wholeRunMetric } from '../../statistics/index.js';
+import {
+  factDifferences,
+  type History,
+  type HistoryOptions,
+  type LoadChange,
+  mergeTrends,
+} from './history.js';
+import { type HistoryCheck, hasEnoughRuns, type TrendRules, trendChecks } from './judge-trend.js';
+import { newestSuiteChecks } from './newest-suite-checks.js';
+import { loadMeasure, meanMeasure, type Night } from './suite-nights.js';
+import { type Measure, machineOf, type Trend, trendsOf } from './trend.js';
+
+type Rules = Omit<TrendRules<Night>, keyof Measure<Night>>;
+
+interface LoadTrend {
+  readonly load: string;
+  readonly rules: TrendRules<Night>;
+  readonly trends: readonly Trend<Night>[];
+}
+
+const usualMetrics = (['store_cpu_us_per_op', 'rate'] as const).map((name) => wholeRunMetric(name));
+/** Up to this many loads with the same outcome get a check each. */
+const separateChecksMax = 3;
+
+/** `named` is sorted oldest first. Without a `chosen` metric, a load that lacks the usual one is followed in its own. */
+export function suiteHistoryOf(
+  named: readonly Night[],
+  chosen: Metric | undefined,
+  options: HistoryOptions,
+): History {
+  const { name, confidence, tolerance, since, strict = false, unreadable = [] } = options;
+  const [earlier, all] = [named.slice(0, since ?? 0), named.slice(since)];
+  const metric = chosen ?? defaultMetric(all);
+  const half = (1 + confidence) / 2;
+  const rules = { all, earlier, tolerance, confidence: half, runsNeeded: changePointValuesMin(1 - half) };
+  const measure = meanMeasure(all, metric);
+  const trends = trendsOf(all, measure, half);
+  const { kept, changes } = mergeTrends(all, trends, factDifferences);
+  const loads = loadTrends(rules, (load) => (chosen || has(load, metric) ? metric : ownMetric(load)));
+  const gated = [
+    ...newestSuiteChecks(all, { metric, sharedLoads: measure.loads, unreadable }),
+    ...(kept.length === 0 ? [] : trendChecks(`${metric.name} trend`, trends, { ...rules, ...measure })),
+    ...loadChecks(loads),
+  ].map((check) => ({ required: strict, ...check }));
+  // After a failure, whatever else is worse is mostly a consequence.
+  const ungated = gated.some(({ outcome }) => outcome === 'failed') ? [] : ungatedChecks(rules, metric);
+  return {
+    name,
+    metric: metric.name,
+    confidence,
+    tolerance,
+    since: since === undefined ? undefined : all[0]?.run.id,
+    runs: kept.map((night) => ({
+      id: night.run.id,
+      startedAt: night.run.startedAt,
+      commit: night.versions.commit ?? null,
+      machine: machineOf(night),
+      verdict: 'VALID',
+      outcome: night.conclusion.outcome,
+      value: measure.valueIn(night)!,
+    })),
+    changes,
+    leftOut: all.length - kept.length,
+    runsNeeded: rules.runsNeeded,
+    suite: { sharedLoads: measure.loads, loadChanges: loads.flatMap(changesOf) },
+    conclusion: conclude(
+      [...gated, ...ungated].map((check) => ({ kind: 'history', required: false, ...check })),
+    ),
+  };
+}
+
+function has({ metrics }: LoadReport, { name }: Metric): boolean {
+  return metrics.some(({ metric }) => metric === name);
+}
+
+function ownMetric({ metrics: [first] }: LoadReport): Metric | undefined {
+  const parsed = first && parseMetric(first.metric);
+  return typeof parsed === 'object' ? parsed : undefined;
+}
+
+function defaultMetric(all: readonly Night[]): Metric {
+  const loads = all.flatMap((night) => [...night.loads.values()]);
+  const usual = usualMetrics.find((metric) => loads.some((load) => has(load, metric)));
+  return usual ?? loads.map(ownMetric).findLast(Boolean) ?? usualMetrics[0]!;
+}
+
+/** Follows the loads that the newest suite measured. */
+function loadTrends(shared: Rules, metricOf: (load: LoadReport) => Metric | undefined): LoadTrend[] {
+  const followed = [...shared.all.at(-1)!.loads.values()].flatMap((load) => {
+    const metric = metricOf(load);
+    return metric !== undefined && has(load, metric) ? { load, metric } : [];
+  });
+  return followed.map(({ load, metric }) => {
+    const rules = { ...shared, ...loadMeasure(load, metric), peers: followed.length };
+    return { load: load.name, rules, trends: trendsOf(rules.all, rules, rules.confidence) };
+  });
+}
+
+function changesOf({ load, rules: { metric }, trends }: LoadTrend): LoadChange[] {
+  return trends.flatMap(({ runs, changes }) =>
+    changes.map(({ at, ...change }) => {
+      const { id, startedAt } = runs[at]!.run;
+      return { load, metric: metric.name, id, startedAt, ...change };
+    }),
+  );
+}
+
+function loadChecks(loads: readonly LoadTrend[]): HistoryCheck[] {
+  const judged = loads.filter(({ trends, rules }) => hasEnoughRuns(trends.at(-1)!, rules));
+  // The check of the mean already says that the whole history is too short.
+  if (judged.length === 0) return [];
+  const unmet = judged.flatMap(checksOf).filter(({ outcome }) => outcome !== 'passed');
+  const young = loads.filter((load) => !judged.includes(load)).map(({ load }) => load);
+  const checks = [
+    ...folded(unmet.filter(({ outcome }) => outcome === 'failed')),
+    ...folded(unmet.filter(({ outcome, required }) => outcome !== 'failed' && required !== false)),
+    ...folded(unmet.filter(({ required }) => required === false)),
+  ];
+  if (unmet.length === 0)
+    checks.push({
+      name: 'each load',
+      outcome: 'passed',
+      reason: `no regression in ${counted(judged.length, 'load')}`,
+    });
+  if (young.length > 0)
+    checks.push({
+      name: 'new loads',
+      outcome: 'inconclusive',
+      reason: `too few runs to detect a change in ${shortList(young, 120)}`,
+      required: false,
+    });
+  return checks;
+}
+
+/**
+ * In many brief loads, one is often disturbed. A load that is an outlier in the newest run alone is therefore only a
+ * warning, unless it is far off.
+ */
+function checksOf({ load, rules, trends }: LoadTrend): HistoryCheck[] {
+  const checks = trendChecks(`load ${load}`, trends, rules);
+  const [own, ...others] = checks;
+  const [before = 0, newest = 0] = trends.at(-1)!.values.slice(-2);
+  if (own?.outcome !== 'inconclusive' || Math.abs(Math.log(newest / before)) > Math.log(2)) return checks;
+  const newestRun = rules.all.at(-1)!;
+  const all = rules.all.filter((night) => night !== newestRun && machineOf(night) === machineOf(newestRun));
+  const [previous] = trendChecks(load, trendsOf(all, rules, rules.confidence), { ...rules, all });
+  return previous?.outcome === 'passed' ? [{ ...own, required: false }, ...others] : checks;
+}
+
+/** The checks have the same outcome. */
+function folded(checks: readonly HistoryCheck[]): readonly HistoryCheck[] {
+  if (checks.length <= separateChecksMax) return checks;
+  const [first] = checks as [HistoryCheck];
+  const names = checks.map(({ name }) => name.replace(/^load /, ''));
+  const reason = `${shortList(names, 120)}; for example, ${names[0]}: ${first.reason}`;
+  return [{ ...first, name: counted(checks.length, 'load'), reason }];
+}
+
+/** Names the other usual metric if its mean became worse, as that of a store that waits would. */
+function ungatedChecks(rules: Rules, gated: Metric): HistoryCheck[] {
+  return usualMetrics
+    .filter(({ name }) => name !== gated.name)
+    .flatMap((metric) => {
+      const measure = meanMeasure(rules.all, metric);
+      const trends = trendsOf(rules.all, measure, rules.confidence).slice(-1);
+      const [check] = trendChecks(metric.name, trends, { ...rules, ...measure });
+      if (check?.outcome !== 'failed') return [];
+      const advice = `to gate on it, also check the history with --metric ${metric.name}`;
+      return { ...check, reason: `${check.reason.split(';')[0]}; ${advice}` };
+    });
+}

@@ -1,0 +1,66 @@
+// A suite on one store as a run of a history, and the values that such a history follows.
+
+import { ExitCode } from '../../../platform/exit-codes.js';
+import type { Conclusion } from '../../../results/checks.js';
+import type { LoadReport, SuiteReport } from '../../../results/suite.js';
+import { sidesText } from '../../../results/suite-text.js';
+import { type Metric, mean } from '../../statistics/index.js';
+import type { StoredSuite } from '../stored-series.js';
+import type { RunFacts } from './history.js';
+import type { Measure } from './trend.js';
+
+export interface Night extends Omit<RunFacts, 'machine'> {
+  readonly folder: string;
+  readonly run: NonNullable<SuiteReport['run']>;
+  readonly machine: NonNullable<SuiteReport['machine']>;
+  readonly loads: ReadonlyMap<string, LoadReport>;
+  readonly conclusion: Conclusion;
+}
+
+/** Returns undefined for a comparison, and for a suite of an older release, which did not save its machine. */
+export function nightOf({ folder, report }: StoredSuite): Night | undefined {
+  const { run, machine, versions, sides, loads, conclusion } = report;
+  if (run === undefined || machine === undefined || versions === undefined || sides.length !== 1)
+    return undefined;
+  return {
+    folder,
+    run,
+    machine,
+    versions: { ...versions, commit: sides[0]!.commit },
+    store: sidesText(sides),
+    loads: new Map(loads.map((load) => [load.name, load])),
+    conclusion,
+  };
+}
+
+export function isInterrupted({ conclusion }: Night): boolean {
+  return conclusion.exitCode === ExitCode.interrupted;
+}
+
+/** A load whose keys or concurrency changed is another load, whatever its name. */
+export function loadMeasure({ name, shape }: LoadReport, metric: Metric): Measure<Night> {
+  const valueIn = (night: Night): number | undefined => {
+    const load = night.loads.get(name);
+    if (load?.shape !== shape || isInterrupted(night)) return undefined;
+    return load.metrics.find((one) => one.metric === metric.name)?.values[0] || undefined;
+  };
+  return { metric, valueIn };
+}
+
+/** Follows the geometric mean of the loads that have the metric in every night that measured it at all. */
+export function meanMeasure(
+  nights: readonly Night[],
+  metric: Metric,
+): Measure<Night> & { readonly loads: string[] } {
+  const measured = nights.filter((night) =>
+    [...night.loads.values()].some((load) => loadMeasure(load, metric).valueIn(night)),
+  );
+  const shared = [...(measured.at(-1)?.loads.values() ?? [])].filter((load) =>
+    measured.every(loadMeasure(load, metric).valueIn),
+  );
+  const valueIn = (night: Night): number | undefined => {
+    const logs = shared.map((load) => Math.log(loadMeasure(load, metric).valueIn(night) ?? Number.NaN));
+    return Math.exp(mean(logs)) || undefined;
+  };
+  return { metric, valueIn, loads: shared.map(({ name }) => name) };
+}
