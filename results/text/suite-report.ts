@@ -40,7 +40,7 @@ export function describeSuite(report: SuiteReport): SeriesReport {
   return {
     conclusion,
     lead: [
-      ...(overall === undefined ? [] : overallNotes(overall, report)),
+      ...(overall === undefined ? missingOverallNotes(report) : overallNotes(overall, report)),
       ...(common === undefined ? [] : [{ note: commonText(common) }]),
       ...ungated
         .slice(0, ungatedMax)
@@ -72,6 +72,14 @@ function overallNotes(overall: OverallReport, report: SuiteReport): Note[] {
   if (report.sides.length === 1)
     return changes.length === 0 ? [] : [{ note: `${mean}: ${changes.join(', ')}` }];
   return [...(changes.length === 0 ? [] : [{ note: `Overall: ${changes.join(', ')}` }]), { note: about }];
+}
+
+/** A tolerance for the mean can be given where there is no mean, as with a single load. */
+function missingOverallNotes({ conclusion, loads }: SuiteReport): Note[] {
+  const check = conclusion.checks.find(
+    ({ name }) => name === 'overall' && loads.every((load) => load.name !== name),
+  );
+  return check === undefined ? [] : [{ note: `Overall: ${check.reason}`, isWarning: true }];
 }
 
 function commonText({ metric, measured, effects }: CommonChange): string {

@@ -34,7 +34,7 @@ function simulate({ seed = 1, nights = 20, loads = 10, factor = () => 1 }: Scena
 function judge(
   reports: readonly SuiteReport[],
   options: Partial<HistoryOptions> = {},
-  metric?: 'p99',
+  metric?: 'p99' | 'rate',
 ): History {
   const nights = reports.map((report) => nightOf({ folder: '', report })!);
   return suiteHistoryOf(nights, metric && wholeRunMetric(metric), {
@@ -119,4 +119,14 @@ test('a loss of throughput is named while CPU time decides', () => {
   const reports = simulate({});
   for (const { loads } of reports.slice(12)) for (const { metrics } of loads) metrics[1]!.values[0]! /= 2;
   expect(judge(reports).conclusion.headline).toMatch(/^PASSED.*warning: rate failed/);
+});
+
+test.each([
+  ['9 operations failed', undefined, /^INCONCLUSIVE.*new errors in l0/],
+  ['rkv limited the throughput', 'rate', /^INCONCLUSIVE.*understates l0/],
+  ['rkv limited the throughput', undefined, /^PASSED[^;]*$/],
+] as const)('the note "%s" with the metric %s', (reason, metric, headline) => {
+  const reports = simulate({});
+  reports.at(-1)!.loads[0]!.reason = reason;
+  expect(judge(reports, {}, metric).conclusion.headline).toMatch(headline);
 });

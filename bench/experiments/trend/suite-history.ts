@@ -13,7 +13,7 @@ import {
   mergeTrends,
 } from './history.js';
 import { type HistoryCheck, hasEnoughRuns, type TrendRules, trendChecks } from './judge-trend.js';
-import { newestSuiteChecks } from './newest-suite-checks.js';
+import { newestSuiteCheck } from './newest-suite-check.js';
 import { loadMeasure, meanMeasure, type Night } from './suite-nights.js';
 import { type Measure, machineOf, type Trend, trendsOf } from './trend.js';
 
@@ -45,7 +45,7 @@ export function suiteHistoryOf(
   const { kept, changes } = mergeTrends(all, trends, factDifferences);
   const loads = loadTrends(rules, (load) => (chosen || has(load, metric) ? metric : ownMetric(load)));
   const gated = [
-    ...newestSuiteChecks(all, { metric, sharedLoads: measure.loads, unreadable }),
+    newestSuiteCheck(all, { metric, sharedLoads: measure.loads, unreadable }),
     ...(kept.length === 0 ? [] : trendChecks(`${metric.name} trend`, trends, { ...rules, ...measure })),
     ...loadChecks(loads),
   ].map((check) => ({ required: strict, ...check }));

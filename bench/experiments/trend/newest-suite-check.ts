@@ -1,7 +1,7 @@
 // Checks the newest suite of a history for what no trend shows: loads that broke, vanished or were not measured.
 import { shortList } from '../../../results/format.js';
 import type { LoadReport } from '../../../results/suite.js';
-import type { Metric } from '../../statistics/index.js';
+import { isHigherBetter, type Metric } from '../../statistics/index.js';
 import { unreadableReason } from './history-checks.js';
 import { acceptAdvice, type HistoryCheck, type Judgement } from './judge-trend.js';
 import { isInterrupted, type Night } from './suite-nights.js';
@@ -16,13 +16,8 @@ interface Evidence {
 const namesLengthMax = 120;
 
 /** `all` is sorted oldest first, and is not empty. */
-export function newestSuiteChecks(all: readonly Night[], evidence: Evidence): HistoryCheck[] {
-  const noted = [...all.at(-1)!.loads.values()].filter(({ state, reason }) => state === 'measured' && reason);
-  const warnings = noted.length === 0 ? [] : [{ name: 'flawed loads', reason: loadsText(noted) }];
-  return [
-    { name: 'newest run', ...(failureOf(all) ?? doubtOf(all, evidence)) },
-    ...warnings.map((warning) => ({ ...warning, outcome: 'inconclusive', required: false }) as const),
-  ];
+export function newestSuiteCheck(all: readonly Night[], evidence: Evidence): HistoryCheck {
+  return { name: 'newest run', ...(failureOf(all) ?? doubtOf(all, evidence)) };
 }
 
 function failureOf(all: readonly Night[]): Judgement | undefined {
@@ -42,12 +37,19 @@ function doubtOf(all: readonly Night[], { metric, sharedLoads, unreadable }: Evi
   const run = `run ${newest.run.id}`;
   const loads = [...newest.loads.values()];
   const undecided = loads.filter(({ state }) => state === 'undecided');
+  const failing = loads.filter((load) => hasErrors(load) && !hasErrors(all[0]!.loads.get(load.name)));
+  // The only other note of a measured load says that rkv limited its throughput.
+  const limited = loads.filter((load) => load.state === 'measured' && load.reason && !hasErrors(load));
   const vanished = [...measuredNames(all)].filter((name) => !newest.loads.has(name));
   const metrics = new Set(loads.flatMap((load) => load.metrics.map((one) => one.metric)));
   const known = metrics.size === 0 ? '' : `; its loads have ${[...metrics].join(', ')}`;
   const doubt = [
     isInterrupted(newest) && `${run} was interrupted`,
     undecided.length > 0 && `${run} did not measure ${loadsText(undecided)}`,
+    failing.length > 0 && `${run} has new errors in ${loadsText(failing)}; ${acceptAdvice(newest)}`,
+    limited.length > 0 &&
+      isHigherBetter(metric) &&
+      `${run} understates ${loadsText(limited)}; follow --metric store_cpu_us_per_op`,
     vanished.length > 0 && `${run} lacks ${shortList(vanished, namesLengthMax)}; ${acceptAdvice(newest)}`,
     !metrics.has(metric.name) && `${run} has no value of ${metric.name}${known}`,
     sharedLoads.length === 0 && `no load is the same in all runs; ${acceptAdvice(newest)}`,
@@ -56,6 +58,10 @@ function doubtOf(all: readonly Night[], { metric, sharedLoads, unreadable }: Evi
   return doubt
     ? { outcome: 'inconclusive', reason: doubt }
     : { outcome: 'passed', reason: `${run} is usable` };
+}
+
+function hasErrors(load: LoadReport | undefined): boolean {
+  return load?.reason?.endsWith('operations failed') === true;
 }
 
 function measuredNames(all: readonly Night[]): Set<string> {
