@@ -52,6 +52,8 @@ const loadReportSchema = z.object({
   /** Set if the metrics do not explain the state. */
   reason: z.string().optional(),
   pairs: z.number().int(),
+  /** Set if operations failed in a load on one store. */
+  failed: z.number().int().optional(),
   /** Set if the load has a tolerance of its own, in place of the suite's. */
   tolerance: z.number().optional(),
   /** The worst metric comes first. */

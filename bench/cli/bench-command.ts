@@ -24,7 +24,7 @@ const subcommands = asLoaders({
   list: async () => (await import('./list-command.js')).listCommand,
   drivers: async () => (await import('./list-command.js')).driversCommand,
 });
-export type BenchCommandName = keyof typeof subcommands;
+type BenchCommandName = keyof typeof subcommands;
 
 /** Loads `rkv bench` with the named subcommand. Without a known name, it loads all of them for help and suggestions. */
 export async function loadBenchCommand(name = ''): Promise<CommandModule> {

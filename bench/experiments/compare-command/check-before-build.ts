@@ -12,9 +12,9 @@ import { parseDriverSpec } from '../../config/sides.js';
 import { asksForSuite } from '../../config/suite-flags.js';
 import { checkResultsBase } from '../../report/files/index.js';
 import { commandProblem } from '../../stores/command-store.js';
-import { type CompareLine, readCompareLine } from '../compare/compare-line.js';
+import type { CompareLine } from '../compare/compare-line.js';
 import { isModule } from '../revisions/revision-sides.js';
-import { planSuite } from '../suite/plan-suite.js';
+import { prepareSuite, readSuiteLine } from '../suite/run-suite.js';
 import { planComparison } from './plan-comparison.js';
 
 interface StandIn {
@@ -25,8 +25,7 @@ interface StandIn {
 
 /** Rejects with an RkvError. It starts nothing. */
 export async function checkBeforeBuild(given: CompareLine): Promise<void> {
-  if (asksForSuite(given) && typeof given.suite !== 'string')
-    throw new ConfigurationError('expected one --suite; give kv, redis or a file');
+  if (asksForSuite(given)) readSuiteLine('compare', given);
   for (const spec of (given.store ?? []).map(parseStoreSpec)) {
     const message = spec.type === 'command' ? commandProblem(spec.program, spec.args) : undefined;
     if (message !== undefined) throw new ConfigurationError([{ path: 'store', message }]);
@@ -82,8 +81,7 @@ async function problemsWith(
     revisions: { sides: ['base', 'new'].map((label) => ({ label, store, driver: spec })), cautions: [] },
   };
   try {
-    if (asksForSuite(line))
-      await planSuite({ ...line, suite: line.suite! }, readCompareLine(line).settings.tolerances);
+    if (asksForSuite(line)) await prepareSuite('compare', line);
     else await planComparison(line);
     return [];
   } catch (error) {

@@ -32,11 +32,12 @@ export function concludeSuite(
   const { skipped, strict, isInterrupted, overallTolerance } = circumstances;
   const loads: LoadReport[] = [
     ...measured.map(
-      ({ load: { name, sides, tolerance }, judgement: { state, reason, metrics, outlook } }) => ({
+      ({ load: { name, sides, tolerance }, judgement: { state, reason, failed, metrics, outlook } }) => ({
         name,
         shape: loadShape(sides[0]!),
         state,
         reason,
+        failed,
         pairs: outlook.pairs,
         tolerance,
         metrics,

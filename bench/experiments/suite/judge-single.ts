@@ -38,6 +38,7 @@ export function judgeSingle(load: SuiteLoad, pairs: LoadPairs): Judgement {
     state: 'measured',
     metrics,
     ...(reason && { reason }),
+    ...(failed > 0 && { failed }),
     outlook: all.length < singleRuns ? outlook : { ...outlook, state: 'passed' },
   };
 }

@@ -61,7 +61,7 @@ const suiteSchema = settingsSchema.extend({
   loads: z.record(z.string(), loadSchema, loadsExample).default({}),
 });
 
-export function isBuiltInSuite(suite: string): boolean {
+function isBuiltInSuite(suite: string): boolean {
   return builtInName.safeParse(suite).success;
 }
 

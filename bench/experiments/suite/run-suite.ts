@@ -83,7 +83,8 @@ async function measureAndReport(
     sides: found.sides.map((side, at) => ({ ...side, commit: commits[at] })),
     repeat: repeatCommand(command, given),
   };
-  if (series.cautions.length > 0) report.cautions = [...series.cautions];
+  const cautions = [...(given.revisions?.cautions ?? []), ...series.cautions];
+  if (cautions.length > 0) report.cautions = cautions;
   const wish = series.isInterrupted ? undefined : profileWish(given);
   // Print first, so that a full disk cannot lose results that took long to measure.
   if (!given.json) console.log(given.markdown ? suiteMarkdown(report) : suiteText(report));
@@ -109,7 +110,8 @@ async function measureAndReport(
   return { conclusion: report.conclusion, isComplete: !series.isInterrupted };
 }
 
-function readSuiteLine(
+/** Throws a ConfigurationError. */
+export function readSuiteLine(
   command: Command,
   line: CompareLine,
 ): { given: CompareLine & { suite: string }; settings: Settings } {

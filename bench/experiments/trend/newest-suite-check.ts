@@ -61,7 +61,7 @@ function doubtOf(all: readonly Night[], { metric, sharedLoads, unreadable }: Evi
 }
 
 function hasErrors(load: LoadReport | undefined): boolean {
-  return load?.reason?.endsWith('operations failed') === true;
+  return (load?.failed ?? 0) > 0;
 }
 
 function measuredNames(all: readonly Night[]): Set<string> {
