@@ -61,13 +61,17 @@ function shownCommand(command: PlannedCommand, written: WrittenCommand = ''): ob
 
 type WrittenCommand = NonNullable<PlannedCommand['written']>;
 
+/** A suite records the same commands in hundreds of runs, and a long one is slow to search. */
+const redactedTexts = new WeakMap<PlannedCommand, WrittenCommand>();
+
 /** Replaces a parsed command with its redacted source text, which a replay parses again. */
 export function withWrittenCommand<T extends { command?: PlannedCommand }>({
   command,
   ...one
 }: T): Omit<T, 'command'> & { command?: WrittenCommand } {
   if (command?.written === undefined) return one;
-  return { ...one, command: redactWords(command.written) };
+  if (!redactedTexts.has(command)) redactedTexts.set(command, redactWords(command.written));
+  return { ...one, command: redactedTexts.get(command)! };
 }
 
 /** In a list of words, a secret is recognized by the words before it. */

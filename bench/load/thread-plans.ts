@@ -47,6 +47,8 @@ function loadPlanOf(plan: GroupPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
     cluster,
     agents: _agents,
     thresholds: _thresholds,
+    // A preload is a load of its own, and its command can be slow to copy to a thread.
+    preload: _preload,
     faults,
     ...shared
   } = plan;

@@ -17,6 +17,7 @@ import { noFiles } from './run-files.js';
 import { resultsOf } from './run-results.js';
 import { RunSessions } from './run-sessions.js';
 import { RunData } from './store-data/run-data.js';
+import { isReadOnly } from './store-data/written-keys.js';
 import { warmUpServers } from './warm-up-servers.js';
 
 /** What a run asks the store. Each question takes about as long as a brief load, and that for the size much longer. */
@@ -97,7 +98,8 @@ export class BriefRuns {
       await probe.open();
       if (signal.aborted) return undefined;
       signal.addEventListener('abort', stop, { once: true });
-      const measured = await measureLoad({ plan, signal, host, threads, collector, probe });
+      const hasWrites = !isReadOnly(plan, found.driver);
+      const measured = await measureLoad({ plan, hasWrites, signal, host, threads, collector, probe });
       const versions = { ...versionFacts(), commit: null };
       const results = resultsOf({
         ...measured,
@@ -134,6 +136,7 @@ const unused = {
 
 interface OpenLoad {
   readonly plan: BenchPlan;
+  readonly hasWrites: boolean;
   readonly signal: AbortSignal;
   readonly host: LoadHost;
   readonly threads: LoadThreads;
@@ -141,7 +144,10 @@ interface OpenLoad {
   readonly probe: StoreProbe;
 }
 
-async function measureLoad({ plan, signal, host, threads, collector, probe }: OpenLoad) {
+/** After a load that only reads, the store has no batch to commit, and only needs to free its connections. */
+const closeMs = 20;
+
+async function measureLoad({ plan, hasWrites, signal, host, threads, collector, probe }: OpenLoad) {
   // A sample would disturb a slice, and nothing reads it.
   const generator = host.watch({ intervalMs: 60_000 + plannedMs(plan), onSample: () => {} });
   const startedMs = performance.now();
@@ -154,6 +160,6 @@ async function measureLoad({ plan, signal, host, threads, collector, probe }: Op
   // The probes stop even if a thread died, or their timers would keep the process alive.
   const [resources] = await Promise.all([generator.stop(), probe.stop()]);
   if (finished.status === 'rejected') throw finished.reason;
-  await probe.measureFinal();
+  await probe.measureFinal(hasWrites ? undefined : closeMs);
   return { startedAtMs, ends: finished.value, resources };
 }

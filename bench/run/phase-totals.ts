@@ -32,6 +32,10 @@ export class PhaseTotals {
     return this.#totals.ok;
   }
 
+  get failed(): number {
+    return this.#totals.failed;
+  }
+
   /** `thread` counts within the run. */
   add(thread: number, window: WindowReport): void {
     const { reports, totals } = this.#groups.findLast(({ firstThread }) => firstThread <= thread)!;

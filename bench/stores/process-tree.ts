@@ -1,22 +1,15 @@
 // Finds the descendants of a process. They may have left its process group, as PostgreSQL's sessions do.
 import { spawnSync } from 'node:child_process';
-import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
+
+/** macOS has no /proc, and some Linux kernels have no `children` files in it. */
+const hasChildrenFiles = existsSync(`/proc/${process.pid}/task/${process.pid}/children`);
 
 /** Returns `pid`, followed by all of its descendants, or undefined if the system does not list processes. */
-export function processTree(pid: number, usesProc = listsChildren()): number[] | undefined {
+export function processTree(pid: number, usesProc = hasChildrenFiles): number[] | undefined {
   const childrenOf = usesProc ? childrenInProc : childrenByPs();
   const tree = (parent: number): number[] => [parent, ...childrenOf!(parent).flatMap(tree)];
   return childrenOf && tree(pid);
-}
-
-/** macOS has no /proc, and some Linux kernels have no `children` files in it. */
-function listsChildren(): boolean {
-  try {
-    readFileSync(`/proc/${process.pid}/task/${process.pid}/children`);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function childrenInProc(pid: number): number[] {

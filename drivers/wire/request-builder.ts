@@ -112,7 +112,8 @@ export class RequestBuilder {
   #measured: MeasuredWord = { fixedBytes: 0, drawn: [] };
 
   text(text: string): this {
-    const bytes = bytesOfText(text).toString('latin1');
+    // Only ASCII has one byte for each character, and needs no encoding.
+    const bytes = Buffer.byteLength(text) === text.length ? text : bytesOfText(text).toString('latin1');
     if (this.#afterLength === undefined) this.#before += bytes;
     else this.#afterLength += bytes;
     return this;

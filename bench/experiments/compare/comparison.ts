@@ -52,8 +52,8 @@ export interface MetricComparison {
   /** In slices: the effect in long slices, against which the effect in short ones is checked. */
   readonly longEffect?: number | undefined;
   /**
-   * In slices: the change of throughput without the time that the machine took from the sides, if that was material. The
-   * outcome then follows from it. All other numbers are as measured.
+   * In slices: the change of throughput without the time that the machine took from the sides, if the outcome follows
+   * from it, and not from the measured change too. All other numbers are as measured.
    */
   readonly undisturbed?: { readonly effect: number; readonly interval: Interval } | undefined;
   /** In slices: set if the time ran out. Each number is null if it is unknown. */

@@ -10,8 +10,8 @@ import { outrightChecks } from '../compare/judge-side.js';
 import type { Series, SeriesRun } from '../series/series.js';
 import { type PairedEffect, sliceValue } from './estimate-effect.js';
 import { biasText, effectsOf, judgeSlices, type SliceRules, sidesIn } from './judge-slices.js';
-import { MachineDelays } from './machine-delays.js';
 import { measurePair, type Pair } from './measure-pair.js';
+import { PairStalls } from './pair-stalls.js';
 
 interface SliceRequest extends Omit<SliceRules, keyof Gate> {
   readonly sides: readonly (SeriesRun & { readonly label: string })[];
@@ -41,7 +41,7 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
   const labels = sides.map(({ label }) => label);
   const startedMs = performance.now();
   const shared = new SharedThreads();
-  const delays = new MachineDelays();
+  const watch = new PairStalls();
   const pairs: Pair[] = [];
   const rules = (): SliceRules => ({
     ...request,
@@ -55,7 +55,7 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
         series,
         sides,
         shared,
-        delays,
+        watch,
         isForced,
         index: pairs.length,
         ...next,
@@ -78,7 +78,7 @@ export async function compareInSlices(series: Series, request: SliceRequest): Pr
         next = { kind: 'stop' };
     }
   } finally {
-    delays.stop();
+    watch.stop();
     await shared.close();
   }
   const seconds = (performance.now() - startedMs) / 1000;

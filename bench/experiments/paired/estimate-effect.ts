@@ -14,7 +14,6 @@ import { resolutionOf } from '../compare/estimate.js';
 import { type Margins, marginsOf, ownCostOf } from '../compare/own-cost.js';
 import type { Pair } from './measure-pair.js';
 import type { SlicedRun } from './sliced-side.js';
-import type { Undisturbed } from './undisturbed-rate.js';
 
 export interface EffectRequest {
   readonly metric: Metric;
@@ -33,8 +32,10 @@ export interface PairedEffect extends EffectRequest {
   /** The interval of b / a - 1, and its p-value. Both stay valid if they are computed after every pair. */
   readonly interval: Interval;
   readonly pValue: number;
-  /** Set if the machine's delays were material. `samples` and `decision` then leave them out. */
+  /** Set if `samples` and `decision` leave out the machine's delays. */
   readonly undisturbed: MetricComparison['undisturbed'];
+  /** Whether the measured values lead to the same decision. */
+  readonly isDecidedAsMeasured: boolean;
   readonly cost: OwnCost | undefined;
   readonly margins: Margins;
   readonly samples: PairedSamples;
@@ -43,9 +44,6 @@ export interface PairedEffect extends EffectRequest {
   /** The change in long slices, if the metric is checked against them. */
   readonly longEffect: number | undefined;
 }
-
-/** Throughput is judged as it was measured, unless the machine took more than this share of some run's time. */
-const lostShareMin = 0.02;
 
 /** Returns undefined if no pair has a positive value for both sides. */
 export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): PairedEffect | undefined {
@@ -61,7 +59,7 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
   const isDisturbed =
     request.cpuDecides &&
     metric.name === 'rate' &&
-    known.flat().some(({ undisturbed }) => (undisturbed?.short.lostShare ?? 0) > lostShareMin);
+    known.some((both) => both.every(({ undisturbed }) => undisturbed?.short !== undefined));
   const measured = pairedSamples(
     known.map((both) => valuesOf(both, metric, false)),
     sign,
@@ -90,6 +88,7 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
     interval: changeOf(metric, plain).interval,
     pValue: sequenceP(plain.summary),
     undisturbed: isDisturbed ? changeOf(metric, decision) : undefined,
+    isDecidedAsMeasured: plain.state !== 'open' && plain.state === decision.state,
     cost,
     margins,
     samples,
@@ -132,14 +131,14 @@ export function valuesOf(
   const has = (length: 'short' | 'long'): boolean =>
     isUndisturbed && both.every(({ undisturbed }) => undisturbed?.[length] !== undefined);
   const valuesIn = (run: SlicedRun): SlicedValue => ({
-    short: has('short') ? successful(run.short, run.undisturbed!.short) : sliceValue(run, metric),
+    short: has('short') ? successful(run.short, run.undisturbed!.short!) : sliceValue(run, metric),
     long: has('long') ? successful(run.long, run.undisturbed!.long!) : valueIn(run.long, metric),
     outsideShare: run.outsideShare,
   });
   return [valuesIn(both[0]), valuesIn(both[1])];
 }
 
-function successful(results: Results | undefined, { opsPerSecond }: Undisturbed): number {
+function successful(results: Results | undefined, opsPerSecond: number): number {
   const { ok = 0, failed = 0 } = results?.total ?? {};
   return (opsPerSecond * ok) / (ok + failed);
 }

@@ -83,8 +83,10 @@ export function estimateOf(
   { labels, pairs }: Pick<MeasuredSlices, 'labels' | 'pairs'>,
   gated: readonly Metric[],
 ): Estimate {
-  const { metric, a, b, interval, pValue, undisturbed, decision, margins, longEffect } = found;
-  const finding = findingOf(found);
+  const { metric, a, b, interval, pValue, decision, margins, longEffect } = found;
+  // A second interval is worth showing only if it makes a difference.
+  const undisturbed = found.isDecidedAsMeasured ? undefined : found.undisturbed;
+  const finding = findingOf({ ...found, undisturbed });
   const { low, high } = (undisturbed ?? found).interval;
   const bound = finding === 'no difference seen' ? Math.max(-low, high) : null;
   const effect = b / a - 1;

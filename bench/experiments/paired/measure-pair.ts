@@ -10,7 +10,7 @@ import { formatMetric } from '../../statistics/index.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
 import type { Pinning } from '../../stores/pin-cores.js';
 import type { Series, SeriesRun } from '../series/series.js';
-import type { MachineDelays } from './machine-delays.js';
+import type { PairStalls } from './pair-stalls.js';
 import { allCpus, inProcessPinning, pinStores } from './pin-pair.js';
 import { needsOwnThreads, sameServerReason } from './slice-obstacle.js';
 import { type Edge, type SlicedRun, SlicedSide } from './sliced-side.js';
@@ -22,7 +22,7 @@ import {
   sliceMsMin,
   watchedGroups,
 } from './timetable.js';
-import { type Undisturbed, undisturbedRates } from './undisturbed-rate.js';
+import { undisturbedRates } from './undisturbed-rate.js';
 
 export interface PairOptions {
   readonly series: Pick<Series, 'run' | 'signal'>;
@@ -41,8 +41,7 @@ export interface PairOptions {
   readonly hasBriefSlices?: boolean;
   /** Set if the stores are known to fit in memory together, and may preload at the same time. */
   readonly startsTogether?: boolean;
-  /** With it, the runs also get their throughput without the machine's delays. */
-  readonly delays?: MachineDelays;
+  readonly watch?: PairStalls;
 }
 
 export interface Pair {
@@ -96,8 +95,6 @@ class RunningPair {
   readonly #cancel = new AbortController();
   readonly #random: Xoshiro128;
   readonly #longFromMs: number;
-  /** The CPU time outside rkv at each edge. */
-  readonly #outsideUs = { from: 0, short: 0, all: 0 };
   #pinning: Pinning | undefined;
 
   constructor(options: PairOptions) {
@@ -129,7 +126,7 @@ class RunningPair {
     if (unstarted !== undefined) return unstarted;
     const pids = sides.flatMap((side) => side.pids);
     if (new Set(pids).size < pids.length) return { kind: 'unsuitable', reason: sameServerReason };
-    if (this.#options.delays !== undefined) this.#options.delays.storePids = pids;
+    if (this.#options.watch !== undefined) this.#options.watch.storePids = pids;
     if (!(await this.#unlessEnded(Promise.all(sides.map(({ load }) => load.begin())))))
       return { kind: 'interrupted' };
     return this.#options.hasBriefSlices ? this.#alternateBriefly() : this.#alternate();
@@ -151,25 +148,17 @@ class RunningPair {
   async runs(isComplete: boolean): Promise<SlicedRun[] | undefined> {
     const outcomes = await Promise.all(this.#sides.map((side) => this.#outcomes.get(side)));
     if (!isComplete || outcomes.includes(undefined)) return undefined;
-    const [short, long] = [this.#undisturbed('short'), this.#undisturbed('long')];
-    return this.#sides.map((side, at) =>
-      side.conclude(outcomes[at]!, short[at] && { short: short[at], long: long[at] }),
-    );
-  }
-
-  #undisturbed(length: 'short' | 'long'): (Undisturbed | undefined)[] {
-    const { from, short, all } = this.#outsideUs;
-    const phases = this.#sides.map((side) => side.phaseOf(length));
-    const machine = this.#options.delays?.phaseOf({
-      outsideUs: length === 'short' ? short - from : all - short,
-      storesUs: phases.reduce((sum, { storeCpuUs }) => sum + storeCpuUs, 0),
-    });
-    return machine === undefined ? [] : undisturbedRates(phases, machine);
+    const undisturbed = (length: 'short' | 'long'): (number | undefined)[] =>
+      undisturbedRates(
+        this.#sides.map((side) => side.phaseOf(length)),
+        this.#options.watch?.stalls ?? [],
+      );
+    const [short, long] = [undisturbed('short'), this.longSliceMs === undefined ? [] : undisturbed('long')];
+    return this.#sides.map((side, at) => side.conclude(outcomes[at]!, { short: short[at], long: long[at] }));
   }
 
   #mark(edge: Edge): void {
     for (const side of this.#sides) side.mark(edge);
-    this.#outsideUs[edge] = this.#options.delays?.readOutsideUs() ?? 0;
   }
 
   /** The stores start one after the other, so that their preloads do not compete. */
@@ -209,7 +198,9 @@ class RunningPair {
       signal: AbortSignal.any([series.signal, this.#cancel.signal]),
       slices: {
         host: side.load.host,
-        unmeasuredHost: (this.#ownThreads[index] ?? this.#options.shared).unmeasuredHost,
+        unmeasuredHost: (this.#ownThreads[index] ?? this.#options.shared).unmeasuredHost(
+          this.#options.startsTogether ? index : 0,
+        ),
         ownThreads: this.#ownThreads[index],
         onStore: (store) => side.findProcesses(store),
       },
@@ -270,8 +261,11 @@ class RunningPair {
   async #finish(sliceMs: number): Promise<Alternation> {
     const { warmUpMs, durationMs } = this.#planned[0]!.plan;
     this.#mark('short');
-    await SlicedLoad.run(this.#rounds([warmUpMs + durationMs]).flat());
-    this.#mark('all');
+    if (this.longSliceMs !== undefined) {
+      await SlicedLoad.run(this.#rounds([warmUpMs + durationMs]).flat());
+      this.#mark('all');
+    }
+    for (const side of this.#sides) side.readMemory();
     return { kind: 'measured', sliceMs };
   }
 

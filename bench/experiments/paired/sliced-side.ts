@@ -20,7 +20,7 @@ import {
 } from '../../stores/probes/process-usage.js';
 import type { StartedStore } from '../../stores/started-store.js';
 import type { WarmStore } from './pin-pair.js';
-import type { SidePhase, Undisturbed } from './undisturbed-rate.js';
+import type { SidePhase } from './undisturbed-rate.js';
 
 /** An ordinary run with a folder of its own, whose load ran in slices. */
 export interface SlicedRun extends RunOutcome {
@@ -32,7 +32,7 @@ export interface SlicedRun extends RunOutcome {
   /** The CPU time of the store's busiest thread, per time in its short slices, if rkv sees its processes. */
   readonly threadShare?: number | undefined;
   /** The throughput without the machine's delays, if the load is a closed loop and rkv sees the store's processes. */
-  readonly undisturbed?: { readonly short: Undisturbed; readonly long: Undisturbed | undefined } | undefined;
+  readonly undisturbed?: Readonly<Record<'short' | 'long', number | undefined>> | undefined;
 }
 
 interface SlicedSideOptions {
@@ -45,7 +45,7 @@ interface SlicedSideOptions {
   longFromMs: number;
 }
 
-/** The start of a phase, the end of the short slices, and the end of the run. */
+/** The start of a phase, the end of the short slices, and the end of the long one. */
 export type Edge = 'from' | 'short' | 'all';
 
 interface StoreReading extends ProcessUsage {
@@ -114,7 +114,11 @@ export class SlicedSide {
     const { cpuUs = 0, threads = new Map<number, number>() } = this.#usage.read(this.#pids) ?? {};
     const queuedUs = new Map([...threads.keys()].map((thread) => [thread, threadQueuedUs(thread)]));
     this.#readings[edge] = { cpuUs, threads, queuedUs };
-    if (edge === 'all' && this.#store !== undefined) this.#rssBytes = new ServerMemory().read(this.#pids);
+  }
+
+  /** Call this at the end of the load, before the cleanup. */
+  readMemory(): void {
+    this.#rssBytes = this.startedBytes;
   }
 
   /** Call this after the run has ended. */
@@ -146,7 +150,7 @@ export class SlicedSide {
   conclude(outcome: RunOutcome, undisturbed: SlicedRun['undisturbed']): SlicedRun {
     const results = this.#withMemory(outcome.results);
     const { storeCpuUs: cpuUs, busiest } = this.phaseOf('short');
-    const allUs = this.#readings.all!.cpuUs - this.#readings.from!.cpuUs;
+    const allUs = (this.#readings.all ?? this.#readings.short!).cpuUs - this.#readings.from!.cpuUs;
     const isWhole =
       this.#store !== undefined || (results.store?.totals?.cpuUs ?? 0) <= reportedFactorMax * allUs;
     const isSeen = cpuUs > 0 && isWhole;
@@ -176,6 +180,10 @@ export class SlicedSide {
 
   #add(thread: number, window: WindowReport): void {
     const { plan, longFromMs } = this.#options;
+    // A slice belongs to the phase of its round, even if its last operations end in a window of the next phase.
+    for (const slice of sliceRecords(window.thread.slices ?? []))
+      if (slice.roundUs > 1000 * plan.warmUpMs)
+        (slice.roundUs > 1000 * longFromMs ? this.#long : this.#short).slices[thread]!.push(slice);
     if (window.fromMs >= plan.warmUpMs) {
       const hasLong = longFromMs < plan.warmUpMs + plan.durationMs;
       (hasLong && window.fromMs >= longFromMs ? this.#long : this.#short).add(thread, window);
@@ -191,16 +199,17 @@ class Phase {
   /** The slices of each load thread. */
   readonly slices: SliceRecord[][];
   readonly #totals: PhaseTotals;
+  readonly #workers: number;
   #clientCpuUs = 0;
 
   constructor(plan: BenchPlan) {
     this.#totals = new PhaseTotals(plan);
+    this.#workers = plan.loads.reduce((sum, { settings }) => sum + settings.concurrentWorkers, 0);
     this.slices = Array.from({ length: threadsOf(plan) }, () => []);
   }
 
   add(thread: number, window: WindowReport): void {
     this.#totals.add(thread, window);
-    this.slices[thread]!.push(...sliceRecords(window.thread.slices ?? []));
     const { processUs = 0, waitedUs = 0 } = window.thread.sliceCpu ?? {};
     // Every thread reads the CPU time of the whole process, in the same slices.
     this.#clientCpuUs += (thread === 0 ? processUs : 0) - waitedUs;
@@ -217,8 +226,18 @@ class Phase {
       store: {
         ...unnamed,
         ...results.store,
-        totals: { seconds: phase.run.measuredSeconds, ...(cpuUs && { cpuUs }) },
+        totals: { seconds: phase.run.measuredSeconds, ...(cpuUs && { cpuUs: cpuUs * this.#countedShare() }) },
       },
     };
+  }
+
+  /**
+   * Returns the operations in the phase's windows, divided by those in its slices, for which the CPU time was read. They
+   * differ by the operations in flight at each end, which matters in a run of a few batches.
+   */
+  #countedShare(): number {
+    const started = this.slices.flat().reduce((sum, { operations }) => sum + operations, 0);
+    const counted = this.#totals.ok + this.#totals.failed;
+    return started > 0 && Math.abs(counted - started) <= this.#workers ? counted / started : 1;
   }
 }

@@ -34,7 +34,7 @@ export function defaultDurationMs(runs: readonly SeriesRun[]): number {
 /** Adapts a plan to slices. Its duration stays the same, apart from rounding. */
 export function slicedPlan(plan: BenchPlan): BenchPlan {
   // Closing a window takes time from a slice, so the brief runs of a suite have fewer.
-  const windows = [windowsPerRun, 4].find((count) => plan.durationMs >= count * 3 * sliceMsMin) ?? 2;
+  const windows = [windowsPerRun, 4].find((count) => plan.durationMs >= count * 2 * sliceMsMin) ?? 2;
   const windowMs = Math.round(plan.durationMs / windows);
   return {
     ...plan,

@@ -28,43 +28,40 @@ function sideOf(
   };
 }
 
-const busy = { othersUs: 50_000, stalls: [] };
-const idle = { othersUs: 0, stalls: [] };
-const stallOf = (fromMs: number, ms: number) => ({ ...idle, stalls: [{ fromMs, toMs: fromMs + ms }] });
+const stallOf = (fromMs: number, ms: number) => [{ fromMs, toMs: fromMs + ms }];
 const delayUs = 10_000;
 
 test.for([
-  ['has no delay', {}, busy, 100_000],
-  ['sleeps on a busy machine', { delayUs }, busy, 50_000],
-  ['waits for other programs in the generator', { delayUs, generatorQueuedUs: delayUs }, busy, 100_000],
+  ['has no delay', {}, [], 100_000],
+  ['sleeps', { delayUs }, [], 50_000],
+  ['waits for a core in the generator', { delayUs, generatorQueuedUs: delayUs }, [], 100_000],
   [
-    'waits for other programs in both threads',
+    'waits for a core in both threads',
     { delayUs, generatorQueuedUs: 4000, storeQueuedUs: 6000 },
-    busy,
+    [],
     100_000,
   ],
-  ['waits for a core although no other program runs', { delayUs, storeQueuedUs: delayUs }, idle, 50_000],
-  ['waits for its own threads', { delayUs, storeQueuedUs: delayUs, otherThreadsUs: delayUs }, busy, 50_000],
+  ['waits for its own threads', { delayUs, storeQueuedUs: delayUs, otherThreadsUs: delayUs }, [], 50_000],
+  [
+    'keeps the generator waiting too',
+    { delayUs, generatorQueuedUs: 5000, storeQueuedUs: 5000, otherThreadsUs: 5000 },
+    [],
+    50_000,
+  ],
   ['is delayed by a stall of the machine', { delayUs }, stallOf(4500, 11), 100_000],
   ['stalls while the machine stalls at another time', { delayUs }, stallOf(4200, 11), 50_000],
   ['stalls for much longer than the machine', { delayUs }, stallOf(4500, 2), 50_000],
-] as const)('a side that %s', ([, delays, machine, opsPerSecond]) => {
-  const [base, side] = undisturbedRates([sideOf(0, {}), sideOf(1, delays)], machine);
-  expect([base!.opsPerSecond, side!.opsPerSecond]).toEqual([
-    expect.closeTo(100_000),
-    expect.closeTo(opsPerSecond),
-  ]);
+] as const)('a side that %s', ([, delays, stalls, opsPerSecond]) => {
+  const rates = undisturbedRates([sideOf(0, {}), sideOf(1, delays)], stalls);
+  expect(rates).toEqual([expect.closeTo(100_000), expect.closeTo(opsPerSecond)]);
 });
 
 test('a stalled round is dropped for both sides', () => {
   const rates = undisturbedRates([sideOf(0, { delayUs: 500 }), sideOf(1, { delayUs })], stallOf(4500, 11));
-  expect(rates.map((rate) => rate!.opsPerSecond)).toEqual([expect.closeTo(100_000), expect.closeTo(100_000)]);
+  expect(rates).toEqual([expect.closeTo(100_000), expect.closeTo(100_000)]);
 });
 
 test("waits that overlap never take away the store's own work", () => {
-  const [side] = undisturbedRates(
-    [sideOf(0, { delayUs, generatorQueuedUs: delayUs, storeQueuedUs: delayUs })],
-    busy,
-  );
-  expect(side!.opsPerSecond).toBeCloseTo(200_000);
+  const side = sideOf(0, { delayUs, generatorQueuedUs: delayUs, storeQueuedUs: delayUs });
+  expect(undisturbedRates([side], [])).toEqual([expect.closeTo(200_000)]);
 });

@@ -1,6 +1,7 @@
 // Computes the throughput that the sides of a pair would have had if the machine had not delayed them, without side effects.
 // When in doubt, a delay is the store's: nothing is left out because it is long, and a store that sleeps or blocks is not
-// waiting for a core.
+// waiting for a core. A load thread can also wait for a store on its own core, so the result counts only together with the
+// store's CPU time.
 import type { SliceRecord } from '../../load/paired/slice-log.js';
 import type { Stall } from '../../stores/probes/machine-stalls.js';
 
@@ -14,37 +15,21 @@ export interface SidePhase {
   readonly storeCpuUs: number;
 }
 
-export interface MachinePhase {
-  /** The CPU time of programs other than rkv and the stores. */
-  readonly othersUs: number;
-  /** The periods in which a core did not run at all, on the monotonic clock. */
-  readonly stalls: readonly Stall[];
-}
-
-export interface Undisturbed {
-  readonly opsPerSecond: number;
-  /** The share of the side's time that was left out. */
-  readonly lostShare: number;
-}
-
 /** If stalls hit more rounds than this share, too little would be left, and all rounds count. */
 const stalledShareMax = 0.75;
 
-/** Returns undefined for a side that has no operations. */
+/**
+ * Returns the operations per second of each side, or undefined for a side that has none. `stalls` are the periods in which a
+ * core did not run at all, on the monotonic clock.
+ */
 export function undisturbedRates(
   sides: readonly SidePhase[],
-  { othersUs, stalls }: MachinePhase,
-): (Undisturbed | undefined)[] {
+  stalls: readonly Stall[],
+): (number | undefined)[] {
   const stalled = stalledRounds(sides, stalls);
-  const waits = sides.map((side) => side.threads.map((slices) => waitOf(slices, side, stalled)));
-  // Other programs cannot have kept the sides waiting for longer than they ran.
-  const waitedUs = sum(waits.map((threads) => Math.max(0, ...threads.map((thread) => thread.waitedUs))));
-  const machineShare = waitedUs > 0 ? Math.min(1, Math.max(0, othersUs) / waitedUs) : 0;
-  return waits.map((threads) => {
-    const ownUs = threads.map(({ keptUs, waitedUs }) => keptUs - machineShare * waitedUs);
-    const opsPerSecond = sum(threads.map(({ operations }, at) => (1e6 * operations) / ownUs[at]!));
-    const lostShare = 1 - sum(ownUs) / sum(threads.map(({ allUs }) => allUs));
-    return opsPerSecond > 0 && Number.isFinite(opsPerSecond) ? { opsPerSecond, lostShare } : undefined;
+  return sides.map((side) => {
+    const rate = sum(side.threads.map((slices) => rateOf(slices, side, stalled)));
+    return rate > 0 && Number.isFinite(rate) ? rate : undefined;
   });
 }
 
@@ -62,7 +47,7 @@ function stalledRounds(sides: readonly SidePhase[], stalls: readonly Stall[]): R
   return hit.size > stalledShareMax * rounds.size ? new Set() : hit;
 }
 
-function waitOf(slices: readonly SliceRecord[], side: SidePhase, stalled: ReadonlySet<number>) {
+function rateOf(slices: readonly SliceRecord[], side: SidePhase, stalled: ReadonlySet<number>): number {
   const kept = slices.filter(({ roundUs }) => !stalled.has(roundUs));
   const [allUs, keptUs] = [slices, kept].map((some) => sum(some.map(({ elapsedUs }) => elapsedUs))) as [
     number,
@@ -75,7 +60,7 @@ function waitOf(slices: readonly SliceRecord[], side: SidePhase, stalled: Readon
     sum(kept.map((slice) => slice.queuedUs)) + keptShare * (side.busiest.queuedUs - crowdingUs);
   // Both threads may have waited at once, but the store's own work remains.
   const waitedUs = Math.max(0, Math.min(queuedUs, keptUs - keptShare * side.busiest.cpuUs));
-  return { allUs, keptUs, waitedUs, operations: sum(kept.map(({ operations }) => operations)) };
+  return (1e6 * sum(kept.map(({ operations }) => operations))) / (keptUs - waitedUs);
 }
 
 function sum(values: readonly number[]): number {

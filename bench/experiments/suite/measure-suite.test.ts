@@ -65,8 +65,8 @@ function runOf(behaviour: Behaviour, isLong: boolean, random: Xoshiro128): Slice
     outsideShare: outside,
     threadShare: behaviour.thread ?? 0.5,
     undisturbed: {
-      short: { opsPerSecond: vary(rate / (1 - lostShare)), lostShare },
-      long: isLong ? { opsPerSecond: vary(longRate / (1 - lostShare)), lostShare } : undefined,
+      short: vary(rate / (1 - lostShare)),
+      long: isLong ? vary(longRate / (1 - lostShare)) : undefined,
     },
   };
 }

@@ -1,5 +1,5 @@
-// Measures a suite pair by pair. The first pair is a trial of every load: it finds the commands that a side rejects,
-// compiles rkv's own code, and shows how many cores the stores use.
+// Measures a suite pair by pair. A trial of some loads comes first: it compiles rkv's own code, and shows how many cores the
+// stores use, and how fast they preload.
 import { counted } from '../../../results/format.js';
 import { metricText } from '../../../results/suite-text.js';
 import { pairsMin } from '../../statistics/paired/decide-effect.js';
@@ -27,8 +27,10 @@ interface SuiteRequest {
 /** Without --max-time, a suite gets at least this many pairs, because a failure among many loads needs about ten. */
 const defaultPairsMin = 20;
 /** A load that has fewer operations in a run doubles its duration, up to a limit. */
-const operationsWanted = 100;
+const operationsWanted = 20;
 const stretchMax = 16;
+/** The trial has about this many loads, spread over the suite. */
+const trialLoads = 16;
 
 export async function measureSuite(
   series: Pick<Series, 'note' | 'signal'>,
@@ -37,8 +39,10 @@ export async function measureSuite(
   const startedMs = performance.now();
   const all = loads.map((load) => new LoadProgress(load, rules));
   const random = new Xoshiro128(loads[0]!.sides[0]!.plan.randomSeed);
-  series.note(`Trying ${counted(loads.length, 'load')} ...`);
-  for (let pair = 0, next = all; next.length > 0; pair++) {
+  series.note(`Measuring ${counted(loads.length, 'load')} ...`);
+  const step = Math.ceil(all.length / trialLoads);
+  const tried = all.filter(({ load }, at) => at % step === 0 || load.larger !== undefined);
+  for (let pair = 0, next = tried; next.length > 0; pair++) {
     for (const progress of stores.order(next, () => random.next())) {
       await progress.measure(stores, pair, series.signal);
       if (series.signal.aborted) return all;

@@ -68,8 +68,8 @@ function memory(keys: number, command: string): BuiltInLoad {
 }
 
 export const redisSuite: BuiltInSuite = {
-  duration: '60ms',
-  warmUp: '15ms',
+  duration: '40ms',
+  warmUp: '10ms',
   workers: 64,
   connections: 'shared',
   keyGenerator: 'uniform_int:1000',

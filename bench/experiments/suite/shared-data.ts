@@ -1,7 +1,7 @@
 // Decides which loads can run on one preload. No load may change what a later load of its group measures.
 import { createHash } from 'node:crypto';
 import { groupPlans } from '../../config/client-groups.js';
-import { describeWrites } from '../../run/store-data/written-keys.js';
+import { isReadOnly } from '../../run/store-data/written-keys.js';
 import { groupOf, type Metric } from '../../statistics/metric.js';
 import type { PlannedSide } from '../compare/comparison-sides.js';
 import type { WrittenLoad } from './read-suite.js';
@@ -13,7 +13,10 @@ export function sharedDataOf(
   metrics: readonly Metric[] = [],
 ): string | undefined {
   if (metrics.some((metric) => groupOf(metric) === 'store-size')) return undefined;
-  if (!sides.every((side) => hasLastingPreload(side) && (keepsData || onlyReads(side)))) return undefined;
+  if (
+    !sides.every((side) => hasLastingPreload(side) && (keepsData || isReadOnly(side.plan, side.found.driver)))
+  )
+    return undefined;
   const preloads = sides.map(({ plan }) =>
     groupPlans(plan).map((load) => [
       load.preload,
@@ -34,11 +37,5 @@ function hasLastingPreload({ plan }: PlannedSide): boolean {
     loads.some(({ preload }) => preload !== undefined) &&
     [plan, ...loads].every(({ setup, teardown }) => (setup ?? teardown) === undefined) &&
     loads.every(({ ttlMs }) => !ttlMs)
-  );
-}
-
-function onlyReads({ plan, found: { driver } }: PlannedSide): boolean {
-  return groupPlans(plan).every(
-    (load) => describeWrites({ ...load, preload: undefined }, '', driver) === undefined,
   );
 }

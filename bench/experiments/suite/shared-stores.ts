@@ -15,8 +15,8 @@ import { canListKeys } from '../../run/store-data/store-data.js';
 import { groupOf } from '../../statistics/metric.js';
 import { startStore } from '../../stores/start-store.js';
 import type { StartedStore } from '../../stores/started-store.js';
-import { MachineDelays } from '../paired/machine-delays.js';
 import { measurePair, ownThreadsOf, type Pair } from '../paired/measure-pair.js';
+import { PairStalls } from '../paired/pair-stalls.js';
 import { pinStores } from '../paired/pin-pair.js';
 import type { Series, SeriesRun } from '../series/series.js';
 import { type Isolation, isolateLoad } from './isolate-load.js';
@@ -62,12 +62,13 @@ export class SharedStores {
   readonly #widest: readonly SeriesRun[];
   readonly #isInProcess: boolean;
   readonly #shared = new SharedThreads();
-  readonly #delays = new MachineDelays();
+  readonly #watch = new PairStalls();
   #ownThreads: readonly SharedThreads[] | undefined;
   #stores: (StartedStore | undefined)[] = [];
   #data: LoadedData | undefined;
   readonly #listsKeys: boolean[] = [];
-  /** The cores that each side used in the trial of each load. */
+  readonly #isolations = new Map<SuiteLoad['sides'], Isolation[]>();
+  /** The cores that each side used in each load of the trial. */
   readonly #usedCores: number[][] = [[], []];
   /** How long the slower side first took to load each set of data. Only data that both sides have held is listed. */
   readonly #fillsMs = new Map<unknown, number>();
@@ -167,7 +168,7 @@ export class SharedStores {
   }
 
   async close(): Promise<void> {
-    this.#delays.stop();
+    this.#watch.stop();
     await this.endPair().finally(() => this.#shared.close());
   }
 
@@ -222,7 +223,13 @@ export class SharedStores {
   }
 
   #isolate({ sides, isBuiltIn }: SuiteLoad): Isolation[] {
-    return sides.map((side, at) => isolateLoad(side, { isBuiltIn, listsKeys: this.#listsKeys[at] ?? false }));
+    const known = this.#isolations.get(sides);
+    if (known !== undefined) return known;
+    const found = sides.map((side, at) =>
+      isolateLoad(side, { isBuiltIn, listsKeys: this.#listsKeys[at] ?? false }),
+    );
+    if (sides.every((_, at) => this.#listsKeys[at] !== undefined)) this.#isolations.set(sides, found);
+    return found;
   }
 
   async #start(kind: VisitKind): Promise<void> {
@@ -261,12 +268,11 @@ export class SharedStores {
   #learn({ runs }: Pair, kind: VisitKind, { load, sides }: LoadedData): void {
     const data = this.#dataOf(load);
     if (!this.#fillsMs.has(data)) this.#fillsMs.set(data, Math.max(...sides.map(({ fillMs = 0 }) => fillMs)));
-    if (kind !== 'trial') return;
     for (const [side, { results, short }] of runs.entries()) {
       const { product, version } = results.store ?? {};
       this.versions[side] ??= version ? `${product ?? ''} ${version}`.trim() : null;
       const { cpuUs = 0, seconds = 1 } = short.store?.totals ?? {};
-      this.#usedCores[side]!.push(cpuUs / 1e6 / seconds);
+      if (kind === 'trial') this.#usedCores[side]!.push(cpuUs / 1e6 / seconds);
     }
   }
 
@@ -286,7 +292,7 @@ export class SharedStores {
       index: request.index,
       shared: this.#shared,
       ownThreads: data.threads ?? this.#ownThreads,
-      delays: this.#delays,
+      watch: this.#watch,
       hasLongSlice: request.kind === 'long',
       isForced: true,
       skipsPinning: true,

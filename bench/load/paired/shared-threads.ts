@@ -19,8 +19,6 @@ export interface Slicing {
 type Users = 'all sides' | 'one side';
 
 export class SharedThreads {
-  /** Runs preloads and cleanups. They never share a thread with another side's slices, which would get their garbage. */
-  readonly unmeasuredHost: LoadHost = { ...hostOf((plan, line) => this.open(plan, line)), startDelayMs: 0 };
   readonly #workers = new Map<string, Worker>();
   readonly #users: Users;
   #loads = 0;
@@ -30,13 +28,25 @@ export class SharedThreads {
     this.#users = users;
   }
 
+  /**
+   * Returns a host for preloads and cleanups. They never share a thread with another side's slices, which would get their
+   * garbage. Hosts of different lanes have different threads, so that they can work at the same time.
+   */
+  unmeasuredHost(lane: number): LoadHost {
+    const name = this.#users === 'all sides' ? `unmeasured ${lane}` : 'sliced';
+    return { ...hostOf((plan, line) => this.#open(name, plan, line)), startDelayMs: 0 };
+  }
+
   nextId(): number {
     return this.#loads++;
   }
 
-  open(plan: LoadPlan, line: TimerLine | undefined, slicing?: Slicing): LoadThread {
-    const isApart = slicing === undefined && this.#users === 'all sides';
-    const worker = this.#worker(`${isApart ? 'unmeasured' : 'sliced'} ${plan.runThread ?? plan.thread}`);
+  open(plan: LoadPlan, line: TimerLine | undefined, slicing: Slicing): LoadThread {
+    return this.#open('sliced', plan, line, slicing);
+  }
+
+  #open(name: string, plan: LoadPlan, line: TimerLine | undefined, slicing?: Slicing): LoadThread {
+    const worker = this.#worker(`${name} ${plan.runThread ?? plan.thread}`);
     const { port1: port, port2 } = new MessageChannel();
     const turns = slicing && { id: slicing.id, sides: slicing.sides };
     const opening: ToSharedThread = {

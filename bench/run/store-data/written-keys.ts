@@ -2,7 +2,8 @@
 // list.
 
 import { oneLine } from '../../../results/format.js';
-import type { GroupPlan } from '../../config/bench-plan.js';
+import type { BenchPlan, GroupPlan } from '../../config/bench-plan.js';
+import { groupPlans } from '../../config/client-groups.js';
 import type { Driver } from '../../config/driver.js';
 import { everyKeyOf, keyListingContext, keyRangeOf } from '../../config/key-range.js';
 import { askedOf, type PlannedCommand, type PlannedOperation } from '../../config/plan-operations.js';
@@ -195,4 +196,11 @@ function isKeyName(word: readonly CommandPart[]): boolean {
 function isInOrder([name, ...parameters]: GeneratorSpec): boolean {
   const inner = parameters.find((one) => typeof one === 'object');
   return inner === undefined || (inOrder.includes(name) && isInOrder(inner));
+}
+
+/** Whether every operation of the plan is known to be a read. The preload does not count. */
+export function isReadOnly(plan: BenchPlan, driver: Driver): boolean {
+  return groupPlans(plan).every(
+    (load) => describeWrites({ ...load, preload: undefined }, '', driver) === undefined,
+  );
 }

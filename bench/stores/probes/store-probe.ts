@@ -134,9 +134,9 @@ export class StoreProbe {
   }
 
   /** Call this after the load has disconnected, because a store counts its connections' buffers as memory. */
-  async measureFinal(): Promise<void> {
+  async measureFinal(waitMs = settleMs): Promise<void> {
     if (this.#sizes.freshDataBytes === undefined) return;
-    await sleep(settleMs);
+    await sleep(waitMs);
     const { keys, dataBytes, dataIn } = (await this.#measureSize()) ?? {};
     this.#sizes =
       keys === undefined || dataBytes === undefined
