@@ -105,10 +105,8 @@ class LoadProgress implements MeasuredLoad {
     const isLong = this.load.sides.length === 1 || this.judgement.wantsLongSlice;
     const index = this.pairs.size;
     // Preparing a load takes about as long as measuring it, so a noisy one gains more from longer runs.
-    const isNoisy =
-      index >= pairsMin &&
-      this.outlook.state === 'open' &&
-      Math.min(this.outlook.pairsToFail, this.outlook.pairsToPass) > index + pairsMin;
+    const pairsLeft = Math.min(this.outlook.pairsToFail, this.outlook.pairsToPass) - index;
+    const isNoisy = index >= pairsMin && this.outlook.state === 'open' && pairsLeft > 2;
     const stretch = Math.max(this.#stretch, isNoisy && !isLong ? 2 : 1);
     return { kind: isTrial ? 'trial' : isLong ? 'long' : 'short', index, stretch };
   }

@@ -198,9 +198,10 @@ function isInOrder([name, ...parameters]: GeneratorSpec): boolean {
   return inner === undefined || (inOrder.includes(name) && isInOrder(inner));
 }
 
-/** Whether every operation of the plan is known to be a read. The preload does not count. */
+/** Whether every operation of the plan is known to be a read. The setup, preload and teardown do not count. */
 export function isReadOnly(plan: BenchPlan, driver: Driver): boolean {
   return groupPlans(plan).every(
-    (load) => describeWrites({ ...load, preload: undefined }, '', driver) === undefined,
+    ({ setup: _setup, teardown: _teardown, ...load }) =>
+      describeWrites({ ...load, preload: undefined }, '', driver) === undefined,
   );
 }
