@@ -253,7 +253,7 @@ class RunningPair {
     const sliceMs = briefSliceMs(Math.max(...sides.map((side) => side.latencyMs)));
     const turns = this.#rounds(sliceEnds(warmUpMs, this.#longFromMs, sliceMs)).flat();
     this.#mark('from');
-    await SlicedLoad.run(turns);
+    await SlicedLoad.run(turns, sliceMs);
     return this.#finish(sliceMs);
   }
 

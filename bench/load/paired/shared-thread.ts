@@ -7,6 +7,7 @@ import type { LoadPlan } from '../load-plan.js';
 import type { TimerLine } from '../precise-timer.js';
 import { serveLoad } from '../serve-load.js';
 import { awaitBaton, type Baton, passBaton } from './baton.js';
+import { untilInStep } from './in-step.js';
 import { SliceGate } from './slice-gate.js';
 
 export type ToSharedThread =
@@ -26,6 +27,8 @@ export interface SliceBatch {
   slices: readonly Slice[];
   /** Set if other threads run slices in between. `counts` has the count to await before each slice, and after the last. */
   relay?: { baton: Baton; counts: readonly number[] };
+  /** Set if the slices last about this long from wherever a load's clock is, and only the last ones end as listed. */
+  stepUs?: number | undefined;
 }
 
 /** A load runs until its own clock shows `untilUs`. */
@@ -68,12 +71,24 @@ function runSlices(batch: SliceBatch, from: number): void {
   const { slices } = batch;
   for (let at = from; at < slices.length; at++) {
     awaitTurn(batch, at);
-    const { id, untilUs } = slices[at]!;
+    const { id, untilUs: roundUs } = slices[at]!;
+    const slice = {
+      roundUs,
+      untilUs: untilOf(batch, slices[at]!),
+    };
     // A slice ends while its loop handles a reply, which must be finished before another loop starts.
-    if (loads.get(id)?.gate.runUntil(untilUs, () => setImmediate(runSlices, batch, at + 1))) return;
+    if (loads.get(id)?.gate.runUntil(slice, () => setImmediate(runSlices, batch, at + 1))) return;
   }
   awaitTurn(batch, slices.length);
   for (const id of new Set(slices.map((slice) => slice.id))) loads.get(id)?.postPaused();
+}
+
+function untilOf({ slices, stepUs }: SliceBatch, { id, untilUs }: Slice): number {
+  const endUs = slices.at(-1)!.untilUs;
+  if (stepUs === undefined || untilUs === endUs) return untilUs;
+  const nowUs = (load: number): number => loads.get(load)?.gate.clock.nowUs() ?? endUs;
+  const latestUs = Math.max(nowUs(slices[0]!.id), nowUs(slices[1]!.id));
+  return untilInStep({ nowUs: nowUs(id), latestUs, endUs, stepUs });
 }
 
 function awaitTurn({ relay }: SliceBatch, at: number): void {

@@ -51,13 +51,13 @@ export class SliceGate implements LoadGate {
    * Runs the load until its clock shows `untilUs` and its operations have ended, then calls `onEnd`. Returns false
    * instead if the load has ended, or if an earlier slice went past that time.
    */
-  runUntil(untilUs: number, onEnd: () => void): boolean {
+  runUntil({ untilUs, roundUs }: { untilUs: number; roundUs: number }, onEnd: () => void): boolean {
     const loop = this.#loop!;
     if (loop.isEnded || this.clock.nowUs() >= untilUs) return false;
     this.#onSliceEnd = onEnd;
     this.#untilUs = untilUs;
     this.#isPaused = false;
-    this.probe.resume(untilUs);
+    this.probe.resume(roundUs);
     this.clock.resume();
     loop.readClock();
     this.#resumedUs = loop.nowUs;

@@ -70,8 +70,9 @@ export class SlicedLoad {
   /**
    * Runs the turns in order. A single thread switches between them itself, because a thread that sleeps between
    * slices often wakes on another core, which makes slices much noisier. Several threads must wait for each other.
+   * With `stepMs`, two loads on one thread stay in step, even if a slice takes many times that long.
    */
-  static async run(turns: readonly Turn[]): Promise<void> {
+  static async run(turns: readonly Turn[], stepMs?: number): Promise<void> {
     const loads = [...new Set(turns.map(({ load }) => load))];
     const areApart = new Set(loads.map((load) => load.#options.shared)).size > 1;
     // A single round may have long slices, and a client's heartbeats must not be blocked for that long.
@@ -84,6 +85,7 @@ export class SlicedLoad {
     for (const batch of isOneThread ? [turns] : turns.map((turn) => [turn])) {
       batch[0]!.load.#post({
         slices: batch.map(({ load, untilMs }) => ({ id: load.#id, untilUs: untilMs * 1000 })),
+        stepUs: isOneThread && loads.length === 2 ? stepMs && stepMs * 1000 : undefined,
       });
       await Promise.all([...new Set(batch.map(({ load }) => load))].map((load) => load.#untilPaused()));
     }
