@@ -66,26 +66,25 @@ function passText({
   overallTolerance,
 }: Findings): string {
   const measured = loads.filter(({ state }) => state !== 'skipped');
-  const accepted = measured.filter((load) => (load.tolerance ?? 0) > tolerance);
-  const usual = measured.filter((load) => !accepted.includes(load));
+  const usual = measured.filter((load) => (load.tolerance ?? 0) <= tolerance);
+  const accepted = measured.length - usual.length;
   if (usual.length === 0)
-    return `${side} is within the tolerances against ${base} in ${counted(measured.length, 'load')}`;
+    return `${side} is within the tolerances against ${base} in ${counted(accepted, 'load')}`;
   const scope = `in ${counted(usual.length, 'load')}${overallTolerance === undefined ? '' : ` and ${percent(overallTolerance)} overall`}`;
   const rest =
-    accepted.length > 0
-      ? `; ${accepted.length} within ${accepted.length === 1 ? 'its own tolerance' : 'their own tolerances'}`
+    accepted > 0
+      ? `; ${accepted} within ${accepted === 1 ? 'its own tolerance' : 'their own tolerances'}`
       : '';
-  const loose = looseBound(usual, tolerance);
-  const looseOverall =
-    overall && overallTolerance !== undefined ? looseBound([overall], overallTolerance) : undefined;
-  const widest = loose ?? looseOverall;
-  if (widest === undefined)
-    return `${side} is at most ${percent(tolerance)} worse than ${base} ${scope}${rest}`;
-  const speed = widest.metric === 'rate' ? 'less throughput' : 'higher latency';
-  const inLoads = percent(loose?.share ?? tolerance);
+  const inLoads = looseBound(usual, tolerance);
   const inAll =
-    overallTolerance === undefined ? '' : ` (${percent(looseOverall?.share ?? overallTolerance)} overall)`;
-  return `${side} costs at most ${percent(tolerance)} more than ${base} ${scope}, with at most ${inLoads} ${speed}${inAll}${rest}`;
+    overall && overallTolerance !== undefined ? looseBound([overall], overallTolerance) : undefined;
+  const loose = inLoads ?? inAll;
+  if (loose === undefined)
+    return `${side} is at most ${percent(tolerance)} worse than ${base} ${scope}${rest}`;
+  const hasMemory = usual.some(({ metrics }) => metrics.some(({ metric }) => metric.includes('bytes')));
+  const cost = `${percent(tolerance)} more CPU time${hasMemory ? ' or memory' : ''}`;
+  const speed = `${percent(inLoads?.share ?? tolerance)} ${loose.metric === 'rate' ? 'less throughput' : 'higher latency'}`;
+  return `${side} uses at most ${cost} than ${base} ${scope}, and has at most ${speed}${inAll ? ` (${percent(inAll.share)} overall)` : ''}${rest}`;
 }
 
 /** Returns the largest regression that an interval leaves open, rounded up, if that is beyond the tolerance. */

@@ -39,7 +39,10 @@ async function tryLoads(url: string, base: string): Promise<[name: string, kind:
   await runSeries({ kind: 'suite', given, needs: new SeriesNeeds(), base }, async (series) => {
     const stores = new SharedStores(series, plan, series.signal);
     try {
-      for (const load of plan.loads)
+      for (const { load } of stores.order(
+        plan.loads.map((load) => ({ load })),
+        () => 0,
+      ))
         kinds.push([load.name, (await stores.visit(load, { kind: 'trial', index: 0, stretch: 1 })).kind]);
     } finally {
       await stores.close();
@@ -64,7 +67,9 @@ test.skipIf(redisMissing)(
         );
         await ask(server, 'MSET', '1', 'mine', 'rkv:1', 'mine');
         const kinds = await tryLoads(`redis://me:pw@127.0.0.1:${redis.port}`, folder);
-        expect(kinds.filter(([, kind]) => kind !== 'measured')).toEqual([['fcall', 'impossible']]);
+        // Only Redis 7.4 and later can preload fields that expire.
+        const unmeasured = kinds.filter(([name, kind]) => kind !== 'measured' && name !== 'hexpire-10k');
+        expect(unmeasured).toEqual([['fcall', 'impossible']]);
         const statistics = String(await ask(server, 'INFO', 'commandstats'));
         expect(statistics).toContain('cmdstat_geosearch:');
         expect(statistics).not.toMatch(/cmdstat_(?!cluster).*_calls=[1-9]/);
@@ -114,6 +119,40 @@ test.skipIf(redisMissing)('a load sees neither the keys nor the configuration of
     const { states } = await suiteOf(folder, 'run --store redis --suite suite.yaml');
     expect(Object.values(states)).toEqual(Array(4).fill('measured'));
   }),
+);
+
+test.skipIf(redisMissing)(
+  'loads that only read share one preload, and a load that writes gets its own',
+  patient,
+  () =>
+    withFolder(async (folder) => {
+      const redis = await startRedis();
+      const server = { host: '127.0.0.1', port: redis.port };
+      try {
+        const text = `
+        keyGenerator: uniform_int:50
+        preload: { command: 'HSET {key} a 1' }
+        loads:
+          one: { commands: { a: 'HGET {key} a' } }
+          all: { commands: { a: 'HGETALL {key}' } }
+          writes: { commands: { a: 'HINCRBY {key} a 1' } }`;
+        await writeFile(join(folder, 'suite.yaml'), text);
+        const { states } = await suiteOf(
+          folder,
+          `run --store redis://127.0.0.1:${redis.port} --suite suite.yaml`,
+        );
+        expect(Object.values(states)).toEqual(Array(3).fill('measured'));
+        const statistics = String(await ask(server, 'INFO', 'all'));
+        expect(statistics).toContain('keyspace_misses:0');
+        // The trial and each of three rounds have two preloads. A visit that a busy machine starves is repeated with a third.
+        const preloads = Number(/cmdstat_hset:calls=(\d+)/.exec(statistics)![1]) / 50;
+        expect(preloads).toBeGreaterThanOrEqual(8);
+        expect(preloads).toBeLessThan(12);
+        expect(await ask(server, 'DBSIZE')).toBe(0);
+      } finally {
+        await redis.stop();
+      }
+    }),
 );
 
 test('kv fails a custom server that crashes, in the load that crashes it', patient, () =>
