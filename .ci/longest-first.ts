@@ -19,6 +19,8 @@ const longest = [
   'bench/testing/defects/defects.e2e',
   'server/e2e/restarts-page.e2e',
   'bench/run/verify.e2e',
+  'bench/experiments/suite/decide-loads',
+  'bench/experiments/suite/suite.e2e',
   'drivers/write-a-driver.e2e',
   'server/e2e/restarts.e2e',
   'bench/stores/own-network.e2e',

@@ -134,7 +134,7 @@ function changeAxis(rows: readonly Row[], tolerance: number | null): PositionEnc
     0, 99, -0.99, 9, -0.9, 1, -0.5, 4, -0.8, 2, 0.5, 0.2, -0.2, 0.1, -0.1, 0.05, -0.05, 0.02, -0.02,
   ]) {
     const value = Number(Math.log1p(change).toFixed(9));
-    if (ticks.every((tick) => Math.abs(tick.value - value) > (domain[1] - domain[0]) / 12))
+    if (ticks.every((tick) => Math.abs(tick.value - value) > (domain[1] - domain[0]) / 7))
       ticks.push({ value, label: formatChange(change) });
   }
   const hasOwn = rows.some((row) => row.limit !== undefined && row.limit !== Math.log1p(tolerance ?? 0));

@@ -40,8 +40,9 @@ export function commonChange({
     );
     return Math.abs(costOf(metric, effect) - middle) <= reach && worst - middle <= reach;
   });
-  const moved = near.filter(({ interval: { low, high } }) =>
-    [low, high].every((end) => costOf(metric, end) * middle > 0),
+  // A small change can be clear in the mean long before it is in any one load.
+  const moved = near.filter(({ effect, interval: { low, high } }) =>
+    (overall?.state === 'worse' ? [effect] : [low, high]).every((end) => costOf(metric, end) * middle > 0),
   );
   if (moved.length < Math.max(togetherLoadsMin, changes.length / 2)) return undefined;
   const together = new Set(near.map(({ load }) => load));
@@ -92,10 +93,12 @@ export function explainingChange(
   if (change?.undisturbed === undefined) return undefined;
   const range = regressionRange(metric, change);
   const isBeyond = range !== undefined && range.least > tolerance;
+  // A failure among many loads needs more than an interval beyond the tolerance.
+  const staysBeyond = (regressionRange(metric, change.undisturbed)?.least ?? 0) > tolerance;
   const contradicts = {
     passed: regressionOf(metric, change.effect) > tolerance,
     failed: !isBeyond,
-    inconclusive: isBeyond || (range !== undefined && range.most <= tolerance),
+    inconclusive: (isBeyond && !staysBeyond) || (range !== undefined && range.most <= tolerance),
   };
   return contradicts[change.outcome] ? change.undisturbed : undefined;
 }
@@ -136,8 +139,14 @@ export function profiledLoads(report: SuiteReport, arePicked: boolean): LoadRepo
   return typical === undefined ? loads : [typical];
 }
 
+/** Whether the gated mean has failed, although no load has. */
+export function failsOnlyOverall({ loads, overall }: SuiteReport): boolean {
+  const hasFailed = overall?.state === 'worse' && overall.tolerance !== null;
+  return hasFailed && loads.every(({ state }) => state !== 'worse' && state !== 'broken');
+}
+
 /** Returns the load whose change is closest to the overall one. */
-function typicalLoad({ loads, overall }: SuiteReport): LoadReport | undefined {
+export function typicalLoad({ loads, overall }: SuiteReport): LoadReport | undefined {
   const mean = overall?.metrics[0];
   if (mean?.change === undefined) return undefined;
   const distances = loads.flatMap((load) => {

@@ -54,6 +54,8 @@ const loadReportSchema = z.object({
   pairs: z.number().int(),
   /** Set if operations failed in a load on one store. */
   failed: z.number().int().optional(),
+  /** Set if one store returned less than the load had written. The reason says how. */
+  returnedLess: z.literal(true).optional(),
   /** Set if the load has a tolerance of its own, in place of the suite's. */
   tolerance: z.number().optional(),
   /** The worst metric comes first. */

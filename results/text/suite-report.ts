@@ -7,9 +7,11 @@ import {
   type CommonChange,
   commonChange,
   explainingChange,
+  failsOnlyOverall,
   isFarBeyond,
   loneNarrowFailure,
   toleranceOf,
+  typicalLoad,
 } from '../suite-changes.js';
 import { effectText, metricText, metricTitle, sidesText } from '../suite-text.js';
 import {
@@ -174,7 +176,9 @@ function commands(report: SuiteReport): Fact[] {
     text: '-falign-functions=64 -falign-loops=32',
     isVerbatim: true,
   };
-  const worst = loads.find(({ state }) => ['broken', 'worse', 'undecided'].includes(state));
+  const worst = failsOnlyOverall(report)
+    ? typicalLoad(report)
+    : loads.find(({ state }) => ['broken', 'worse', 'undecided'].includes(state));
   return [
     ...(lone === undefined ? [] : [placement]),
     ...(worst === undefined || loads.length === 1

@@ -4,7 +4,9 @@ import type { LoadReport, SuiteMetric, SuiteReport } from '../suite.js';
 import {
   type CommonChange,
   explainingChange,
+  failsOnlyOverall,
   isAccepted,
+  isFarBeyond,
   notableMetrics,
   toleranceOf,
 } from '../suite-changes.js';
@@ -70,6 +72,11 @@ function shownLoads(
   const { rows } = states[state];
   // A regression that passes only because of the load's own tolerance should not be forgotten.
   if (state === 'passed') return loads.filter((load) => isAccepted(load, report)).slice(0, examples);
+  // The loads that were still open when the mean failed would only distract from it.
+  if (state === 'undecided' && failsOnlyOverall(report))
+    return loads
+      .filter((load) => load.metrics.some((one) => isFarBeyond(one, toleranceOf(load, report))))
+      .slice(0, rows);
   const telling = loads.filter(({ metrics, reason }) => metrics.length > 0 || reason !== undefined);
   // The loads that got better are also in the order of the worst first.
   const ranked = state === 'better' ? telling.toReversed() : telling;

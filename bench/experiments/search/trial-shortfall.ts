@@ -1,4 +1,4 @@
-// A search has no second store to compare with, so it compares what came back with what the load wrote.
+// A search, or a suite on one store, has no second store to compare with, so it compares what came back with what the load wrote.
 import { percent } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import { formatBytes } from '../../../results/text/formats.js';

@@ -192,13 +192,14 @@ const sizeCommands: Readonly<Record<string, string>> = {
 };
 
 async function loadsOf(suite: string, flags: Omit<CompareLine, 'suite'> = {}): Promise<readonly SuiteLoad[]> {
-  const store = [`redis://127.0.0.1:${server.port}`];
-  return (await planSuite({ suite, store, keyPrefix, busyPoll: false, ...flags })).loads;
+  // The loads have their full sizes only on a store that rkv starts.
+  const store = [`'${process.execPath}' --title {port}`];
+  return (await planSuite({ suite, store, driver: 'redis', keyPrefix, busyPoll: false, ...flags })).loads;
 }
 
 function contextOf({ sides: [side] }: SuiteLoad) {
   const { signal } = new AbortController();
-  const plan = groupPlans(side!.plan)[0]!;
+  const plan = { ...groupPlans(side!.plan)[0]!, endpoints: [server] };
   return { plan, driver: { object: side!.found.driver }, host: localHost, signal, note: () => {} };
 }
 
@@ -327,6 +328,16 @@ test('the large loads of kv share each of their sizes, unless the user chooses t
   expect(others.map(dataOf)).toEqual([dataOf(reads!), dataOf(reads!)]);
   const [chosen] = await loadsOf('kv', { load: ['read-spread'], keyGenerator: 'uniform_int:5' });
   expect(chosen!.larger).toBeUndefined();
+});
+
+test('a running store gets the large loads only if the user chooses the keys', async () => {
+  const flags = { store: ['redis://127.0.0.1:1'], load: ['*-spread'] };
+  const shapeOf = ([load]: readonly SuiteLoad[]) => loadShape(load!.sides[0]!);
+  expect(shapeOf(await loadsOf('redis', flags))).toMatch(/^10,000 keys of 1,000 B/);
+  expect(shapeOf(await loadsOf('redis', { ...flags, keyGenerator: 'uniform_int:50000' }))).toMatch(
+    /^500,000 keys/,
+  );
+  expect((await loadsOf('kv', flags)).map(({ larger }) => larger)).toEqual([undefined, undefined, undefined]);
 });
 
 test('a load says so if --key-generator does not reach it', async () => {

@@ -9,6 +9,8 @@ export interface LoadFacts {
   readonly batches?: number | undefined;
   /** The numbers of keys that the load may use: first that of its own generator, then larger ones. */
   readonly keyCounts?: readonly number[] | undefined;
+  /** The number of keys on a running store, which could evict the keys of others to make room for more. */
+  readonly keysIfRunning?: number | undefined;
 }
 
 export interface BuiltInLoad extends LoadFacts {

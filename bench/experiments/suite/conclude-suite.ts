@@ -32,12 +32,16 @@ export function concludeSuite(
   const { skipped, strict, isInterrupted, overallTolerance } = circumstances;
   const loads: LoadReport[] = [
     ...measured.map(
-      ({ load: { name, sides, tolerance }, judgement: { state, reason, failed, metrics, outlook } }) => ({
+      ({
+        load: { name, sides, tolerance },
+        judgement: { state, reason, failed, returnedLess, metrics, outlook },
+      }) => ({
         name,
         shape: loadShape(sides[0]!),
         state,
         reason,
         failed,
+        returnedLess,
         pairs: outlook.pairs,
         tolerance,
         metrics,

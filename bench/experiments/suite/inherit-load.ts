@@ -23,7 +23,7 @@ export function inheritLoad(
   // A named workload and client groups bring their own keys and preload, which inherited settings would override.
   if ('workload' in file.load || 'groups' in file.load)
     return { config: overlaid(file.top, file.load), isBuiltIn: false };
-  const { keepsData, missesKeys, keyCounts, batches, ...load } = builtIn.load;
+  const { keepsData, missesKeys, keyCounts, keysIfRunning, batches, ...load } = builtIn.load;
   const hasOwnOperations = operationKeys.some((key) => key in file.load);
   const config = overlaid(
     without(builtIn.suite, ['loads']),
@@ -32,7 +32,11 @@ export function inheritLoad(
     file.load,
   );
   const isKept = (key: string): boolean => Reflect.get(config, key) === load[key];
-  const data = { config, batches: isKept('preload') ? batches : undefined };
+  const data = {
+    config,
+    batches: isKept('preload') ? batches : undefined,
+    keysIfRunning: isKept('keyGenerator') ? keysIfRunning : undefined,
+  };
   if (hasOwnOperations) return { ...data, isBuiltIn: false };
   const isBuiltIn = commandKeys.every(isKept);
   return {

@@ -1,9 +1,11 @@
 // Sums up the runs of one load on one store, without side effects.
+import { groupPlans } from '../../config/client-groups.js';
 import { unusableReason } from '../../judge/evidence.js';
 import { isHigherBetter, mean, wholeRunMetric } from '../../statistics/index.js';
 import { errorCounts } from '../compare/compare-errors.js';
 import { sliceValue } from '../paired/estimate-effect.js';
 import { isCpu } from '../paired/spinning-store.js';
+import { shortfallOf } from '../search/trial-shortfall.js';
 import { withoutBusyFlaw } from '../series/busy-client.js';
 import { byPair, type Judgement, type LoadPairs, withoutSamples } from './judgement.js';
 import type { SuiteLoad } from './plan-suite.js';
@@ -32,13 +34,17 @@ export function judgeSingle(load: SuiteLoad, pairs: LoadPairs): Judgement {
   const { failed } = errorCounts(all, null);
   const isSaturated =
     all.every((results) => withoutBusyFlaw(results) !== results) && shown.some(isHigherBetter);
-  const reason = failed > 0 ? `${failed} operations failed` : isSaturated && 'rkv limited the throughput';
+  const expectsMisses = groupPlans(load.sides[0]!.plan).some(({ outcomes }) => outcomes?.missing === 'ok');
+  const shortfall = expectsMisses ? undefined : all.map(shortfallOf).find(Boolean);
+  const reason =
+    failed > 0 ? `${failed} operations failed` : (shortfall ?? (isSaturated && 'rkv limited the throughput'));
   const { outlook } = withoutSamples('measured', undefined, all.length);
   return {
     state: 'measured',
     metrics,
     ...(reason && { reason }),
     ...(failed > 0 && { failed }),
+    ...(shortfall !== undefined && { returnedLess: true }),
     outlook: all.length < singleRuns ? outlook : { ...outlook, state: 'passed' },
   };
 }

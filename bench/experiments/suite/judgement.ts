@@ -23,7 +23,8 @@ export interface SuiteRules {
 /** A load's pairs, by their number in the suite. A pair that did not measure the load has no entry. */
 export type LoadPairs = ReadonlyMap<number, Pair>;
 
-export interface Judgement extends Pick<LoadReport, 'state' | 'reason' | 'failed' | 'metrics'> {
+export interface Judgement
+  extends Pick<LoadReport, 'state' | 'reason' | 'failed' | 'returnedLess' | 'metrics'> {
   readonly outlook: Outlook;
   /** The effects on the gated metrics, if the load has all of them. */
   readonly effects?: readonly (PairedEffect & { readonly isBackstop: boolean })[];

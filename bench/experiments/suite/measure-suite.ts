@@ -26,6 +26,8 @@ interface SuiteRequest {
 
 /** Without --max-time, a suite gets at least this many pairs, because a failure among many loads needs about ten. */
 const defaultPairsMin = 20;
+/** Pairs with at most this share of the loads are quick, so the last undecided loads get twice as many. */
+const fewLoadsShare = 0.1;
 /** A load that has fewer operations in a run doubles its duration, up to a limit. */
 const operationsWanted = 20;
 const stretchMax = 16;
@@ -53,7 +55,8 @@ export async function measureSuite(
     await stores.endPair();
     const elapsedMs = performance.now() - startedMs;
     if (pair > 0) series.note(progressLine(pair, all, overall, elapsedMs));
-    if (!hasDeadline && elapsedMs > defaultMaxTime.ms && pair >= defaultPairsMin) break;
+    const pairsWanted = defaultPairsMin * (next.length <= fewLoadsShare * all.length ? 2 : 1);
+    if (!hasDeadline && elapsedMs > defaultMaxTime.ms && pair >= pairsWanted) break;
   }
   return all;
 }

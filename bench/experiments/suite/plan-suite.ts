@@ -12,6 +12,7 @@ import type { BenchConfigInput } from '../../config/schema.js';
 import { mayBeInProcess } from '../../load/in-process.js';
 import { checkLoad } from '../../run/check-run.js';
 import { prepareRun } from '../../run/prepare-run.js';
+import { isExistingStore } from '../../run/store-data/inspect-store.js';
 import type { Metric } from '../../statistics/index.js';
 import type { CompareLine } from '../compare/compare-line.js';
 import type { Subject } from '../compare/comparison-gate.js';
@@ -181,17 +182,24 @@ interface Context {
 }
 
 async function planLoad(load: WrittenLoad, context: Context): Promise<SuiteLoad> {
-  const { name, isBuiltIn, config, keyCounts: [keyCount = 1, ...largerCounts] = [] } = load;
-  const sides = await planLoadSides(load, context);
+  const { name, isBuiltIn, config, keysIfRunning, keyCounts: [keyCount = 1, ...largerCounts] = [] } = load;
+  const sidesWith = (count: number | undefined): Promise<PlannedSide[]> => {
+    const keys = count === undefined || context.hasGivenKeys ? {} : { keyGenerator: `uniform_int:${count}` };
+    return planLoadSides({ ...load, config: overlaid(config, keys) }, context);
+  };
+  // A store that was already running could evict the keys of others to make room for a large load.
+  const isRunning = context.stores.some(({ plan, found }) =>
+    isExistingStore(groupPlans(plan)[0]!, found.driver),
+  );
+  const sides = await sidesWith(isRunning ? keysIfRunning : undefined);
   const reader = new ArgumentReader();
   const gated = [...new Set(load.metrics ?? context.given.metric)].map((metric) =>
     reader.metric(metric, 'metrics'),
   );
   reader.done();
   const larger: LargerLoad[] = [];
-  for (const count of context.hasGivenKeys ? [] : largerCounts) {
-    const resized = { ...load, config: overlaid(config, { keyGenerator: `uniform_int:${count}` }) };
-    const sides = await planLoadSides(resized, context);
+  for (const count of context.hasGivenKeys || isRunning ? [] : largerCounts) {
+    const sides = await sidesWith(count);
     larger.push({ factor: count / keyCount, sides, sharedData: sharedDataOf(load, sides, gated) });
   }
   return {

@@ -108,6 +108,13 @@ test('Markdown has the names of functions in code spans', () => {
   );
 });
 
+test('a suite that fails only on the mean has no rows, and repeats a typical load', () => {
+  const all = loads(9, (index) => 0.06 - index / 200);
+  const text = suiteText(sampleSuite(all, { overall: overallOf(all, 0.04) }));
+  expect(text).toMatch(/9 of 9 loads moved together.*Undecided \(\d\): load-number-0.* load-number-4$/s);
+  expect(text).not.toMatch(/^load-number/m);
+});
+
 test('a suite that fails only on the mean profiles a typical load', () => {
   const all = loads(5, (index) => 0.03 - index / 100);
   const report = sampleSuite(all, { overall: overallOf(all, 0.011) });

@@ -2,7 +2,7 @@
 import type { Check } from '../../../results/checks.js';
 import { counted, percent } from '../../../results/format.js';
 import type { LoadReport, OverallReport, SuiteMetric, SuiteReport } from '../../../results/suite.js';
-import { regressionOf } from '../../../results/suite-text.js';
+import { isMemory, regressionOf } from '../../../results/suite-text.js';
 import { defaultMargin } from '../compare/comparison.js';
 import type { SuiteRules } from './judgement.js';
 
@@ -81,7 +81,7 @@ function passText({
   const loose = inLoads ?? inAll;
   if (loose === undefined)
     return `${side} is at most ${percent(tolerance)} worse than ${base} ${scope}${rest}`;
-  const hasMemory = usual.some(({ metrics }) => metrics.some(({ metric }) => metric.includes('bytes')));
+  const hasMemory = usual.some(({ metrics }) => metrics.some(({ metric }) => isMemory(metric)));
   const cost = `${percent(tolerance)} more CPU time${hasMemory ? ' or memory' : ''}`;
   const speed = `${percent(inLoads?.share ?? tolerance)} ${loose.metric === 'rate' ? 'less throughput' : 'higher latency'}`;
   return `${side} uses at most ${cost} than ${base} ${scope}, and has at most ${speed}${inAll ? ` (${percent(inAll.share)} overall)` : ''}${rest}`;

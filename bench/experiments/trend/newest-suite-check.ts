@@ -25,6 +25,11 @@ function failureOf(all: readonly Night[]): Judgement | undefined {
   const loads = [...newest.loads.values()];
   const broken = loads.filter(({ state }) => state === 'broken');
   if (broken.length > 0) return { outcome: 'failed', reason: `broken: ${loadsText(broken)}` };
+  const short = loads.filter(
+    ({ name, returnedLess }) => returnedLess && all.some((night) => isIntact(night.loads.get(name))),
+  );
+  if (short.length > 0)
+    return { outcome: 'failed', reason: `returned less in ${loadsText(short)}; ${acceptAdvice(newest)}` };
   // On one store, a command that is now rejected looks like one that the store never had.
   const measured = measuredNames(all);
   const lost = loads.filter(({ name, state }) => state === 'skipped' && measured.has(name));
@@ -39,7 +44,9 @@ function doubtOf(all: readonly Night[], { metric, sharedLoads, unreadable }: Evi
   const undecided = loads.filter(({ state }) => state === 'undecided');
   const failing = loads.filter((load) => hasErrors(load) && !hasErrors(all[0]!.loads.get(load.name)));
   // The only other note of a measured load says that rkv limited its throughput.
-  const limited = loads.filter((load) => load.state === 'measured' && load.reason && !hasErrors(load));
+  const limited = loads.filter(
+    (load) => load.state === 'measured' && load.reason && !hasErrors(load) && !load.returnedLess,
+  );
   const vanished = [...measuredNames(all)].filter((name) => !newest.loads.has(name));
   const metrics = new Set(loads.flatMap((load) => load.metrics.map((one) => one.metric)));
   const known = metrics.size === 0 ? '' : `; its loads have ${[...metrics].join(', ')}`;
@@ -58,6 +65,10 @@ function doubtOf(all: readonly Night[], { metric, sharedLoads, unreadable }: Evi
   return doubt
     ? { outcome: 'inconclusive', reason: doubt }
     : { outcome: 'passed', reason: `${run} is usable` };
+}
+
+function isIntact(load: LoadReport | undefined): boolean {
+  return load?.state === 'measured' && load.returnedLess === undefined;
 }
 
 function hasErrors(load: LoadReport | undefined): boolean {

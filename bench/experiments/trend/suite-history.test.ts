@@ -127,6 +127,6 @@ test.each([
   ['rkv limited the throughput', undefined, /^PASSED[^;]*$/],
 ] as const)('the note "%s" with the metric %s', (reason, metric, headline) => {
   const reports = simulate({});
-  reports.at(-1)!.loads[0]!.reason = reason;
+  Object.assign(reports.at(-1)!.loads[0]!, { reason, failed: Number.parseInt(reason, 10) || undefined });
   expect(judge(reports, {}, metric).conclusion.headline).toMatch(headline);
 });

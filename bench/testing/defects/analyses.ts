@@ -1,4 +1,6 @@
 // Feeds runs to the analysis of each command, and reduces its conclusion to what a user sees first.
+
+import { sampleNight } from '../../../charts/testing/sample-suite.js';
 import type { Conclusion } from '../../../results/checks.js';
 import type { Results } from '../../../results/schema.js';
 import { compareSides } from '../../experiments/compare/compare-sides.js';
@@ -9,10 +11,14 @@ import type { Pair } from '../../experiments/paired/measure-pair.js';
 import { runSearch } from '../../experiments/search/run-search.js';
 import { concludeSuite } from '../../experiments/suite/conclude-suite.js';
 import { judgeLoad } from '../../experiments/suite/judge-load.js';
+import { judgeSingle } from '../../experiments/suite/judge-single.js';
+import type { SuiteLoad } from '../../experiments/suite/plan-suite.js';
 import { analyzeSweep } from '../../experiments/sweep/analyze-sweep.js';
 import { measuredRow } from '../../experiments/sweep/run-row.js';
 import { syntheticSweep } from '../../experiments/sweep/testing/synthetic-sweep.js';
 import { historyOf } from '../../experiments/trend/history.js';
+import { suiteHistoryOf } from '../../experiments/trend/suite-history.js';
+import { nightOf } from '../../experiments/trend/suite-nights.js';
 import { concludeRun } from '../../judge/conclude-run.js';
 import { parseThreshold, type Threshold, withThresholds } from '../../judge/threshold.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
@@ -57,23 +63,10 @@ export const analyses: Readonly<Record<Command, (evidence: Evidence) => Answer[]
   // The defect must show in a suite of one load, and in a suite whose loads all have it.
   'compare a suite': (evidence) =>
     [1, 3].map((loadCount) => {
-      const suite = {
-        ...rules,
-        overallTolerance: undefined,
-        subject: 'stores',
-        loadCount,
-        tests: 2 * loadCount,
-      } as const;
-      const sides = labels.map((label) => ({
-        ...evidence.prepared,
-        label,
-        folderName: label,
-        hasOwnDuration: true,
-        isClient: false,
-      }));
+      const suite = suiteRules(loadCount);
       const pairs = new Map(pairsOf(evidence).map((pair, index) => [index + 1, pair]));
       const measured = Array.from({ length: loadCount }, (_, index) => {
-        const load = { name: `load-${index}`, sides, metrics: undefined, isBuiltIn: false };
+        const load = suiteLoad(`load-${index}`, evidence.prepared, labels);
         return { load, pairs, judgement: judgeLoad(load, pairs, suite) };
       });
       const { conclusion, loads } = concludeSuite(measured, { ...suite, skipped: [], isInterrupted: false });
@@ -125,20 +118,54 @@ export const analyses: Readonly<Record<Command, (evidence: Evidence) => Answer[]
         historyOf(runs, wholeRunMetric('p50'), { ...rules, name: '', strict: true }).conclusion,
       );
     }),
+
+  'history of suites': ({ healthy, tested, prepared }) =>
+    [1, tested.length].map((count) => {
+      const load = suiteLoad('load', prepared, ['store']);
+      const nights = [...healthy, ...tested.slice(0, count)].map((results, night) => {
+        const pairs = new Map([[1, pairOf([results])]]);
+        const measured = [{ load, pairs, judgement: judgeSingle(load, pairs) }];
+        const found = concludeSuite(measured, { ...suiteRules(1), skipped: [], isInterrupted: false });
+        return nightOf({ folder: '', report: { ...sampleNight(night, {}), ...found } })!;
+      });
+      return answerOf(suiteHistoryOf(nights, undefined, { ...rules, name: '', strict: true }).conclusion);
+    }),
 };
 
-function pairsOf({ healthy, tested }: Evidence): Pair[] {
-  return healthy.map((run, index) => ({
-    runs: [run, tested[index]!].map((results) => ({
-      results,
-      folder: '',
-      short: results,
-      long: results,
-      outsideShare: 0,
-    })),
-    sliceMs: 100,
-    longSliceMs: 1000,
+function suiteRules(loadCount: number) {
+  return {
+    ...rules,
+    overallTolerance: undefined,
+    subject: 'stores',
+    loadCount,
+    tests: 2 * loadCount,
+  } as const;
+}
+
+function suiteLoad(name: string, prepared: PreparedRun, sideLabels: readonly string[]): SuiteLoad {
+  const sides = sideLabels.map((label) => ({
+    ...prepared,
+    label,
+    folderName: label,
+    hasOwnDuration: true,
+    isClient: false,
   }));
+  return { name, sides, metrics: undefined, isBuiltIn: false };
+}
+
+function pairsOf({ healthy, tested }: Evidence): Pair[] {
+  return healthy.map((run, index) => pairOf([run, tested[index]!]));
+}
+
+function pairOf(sides: readonly Results[]): Pair {
+  const runs = sides.map((results) => ({
+    results,
+    folder: '',
+    short: results,
+    long: results,
+    outsideShare: 0,
+  }));
+  return { runs, sliceMs: 100, longSliceMs: 1000 };
 }
 
 function gateOf({ prepared, healthy, tested }: Evidence): Gate {

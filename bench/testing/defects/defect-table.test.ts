@@ -22,7 +22,9 @@ test('the reference has every cell of the table', () => {
       for (const [command, cell] of Object.entries(cells)) {
         // The page says once that suites refuse deliveries.
         if (cell === 'refused' && typeof loads.plain !== 'string') continue;
-        const column = command === 'compare a suite' ? 'compare --suite' : command.split(' ')[0]!;
+        const column = command.includes('suite')
+          ? command.replace('a suite', '--suite')
+          : command.split(' ')[0]!;
         expect(words[columns.indexOf(column)], `${defect}, ${command}`).toBe(wordOf(cell));
       }
   });

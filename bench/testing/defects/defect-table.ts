@@ -16,6 +16,7 @@ export const concluders = {
   'bench/experiments/sweep/analyze-sweep.ts': ['sweep'],
   'bench/experiments/search/conclude-search.ts': ['search'],
   'bench/experiments/trend/history.ts': ['history'],
+  'bench/experiments/trend/suite-history.ts': ['history of suites'],
   // These only pass on the conclusions above, or judge no load.
   'bench/experiments/compare-command/measure-comparison.ts': [],
   'bench/experiments/redis-benchmark-suite.ts': [],
@@ -54,21 +55,27 @@ interface Row {
   readonly loads: Readonly<Record<LoadKind, Cells | string>>;
 }
 
-/** Both methods of `compare`, and its suites, must agree. */
-function cells({ compare, ...others }: Omit<Cells, `compare ${string}`> & { compare: Cell }): Cells {
+const notKept = { unseen: 'A suite on one store keeps only the CPU time, throughput and p50 of each load.' };
+/** Messages would arrive between the slices of a suite. */
+const refusedBySuites = { 'compare a suite': 'refused', 'history of suites': 'refused' } as const;
+
+/** Both methods of `compare`, and its suites, must agree. A history of suites fails like one of runs, but names less. */
+function cells({
+  compare,
+  ...others
+}: Omit<Cells, `compare ${string}` | 'history of suites'> & { compare: Cell }): Cells {
   return {
     ...others,
     'compare in slices': compare,
     'compare whole runs': compare,
     'compare a suite': compare,
+    'history of suites': others.history === 'named' ? notKept : others.history,
   };
 }
 
 /** Groups and custom drivers must get everything that a plain load with a built-in driver gets. */
 function under(requests: Cells | string, delivery: Cells | string = requests): Row['loads'] {
-  // Messages would arrive between the slices of a suite.
-  const ofDelivery =
-    typeof delivery === 'string' ? delivery : { ...delivery, 'compare a suite': 'refused' as const };
+  const ofDelivery = typeof delivery === 'string' ? delivery : { ...delivery, ...refusedBySuites };
   return { plain: requests, groups: requests, 'custom driver': requests, delivery: ofDelivery };
 }
 

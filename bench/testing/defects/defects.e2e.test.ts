@@ -45,7 +45,7 @@ describe.each(loadKinds)('%s', { concurrent: true, skip: process.platform !== 'l
             continue;
           }
           // A suite refuses --verify too.
-          if (command === 'compare a suite' && isVerified) continue;
+          if (command.includes('suite') && isVerified) continue;
           // What --verify finds in a run counts in every series.
           const cell = isVerified ? cells.run : cells[command];
           for (const { conclusion, objections } of await analyses[command](evidence)) {

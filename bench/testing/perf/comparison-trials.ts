@@ -134,10 +134,10 @@ const trials: Record<string, Trial> = {
     ...allFail,
   },
   'suite-same': {
-    title: 'the redis suite on Redis against itself, tolerance 5%, every second time beside two CPU hogs',
-    target: 'none fails',
+    title: 'the redis suite on Redis against itself, every second time beside two CPU hogs',
+    target: 'all pass',
     once: (repeat) => besideHogs(2 * (repeat % 2), () => suite('redis', stores('redis', 'redis'))),
-    isMet: ({ count }) => count('failed') === 0,
+    isMet: ({ count }) => count('failed') + count('inconclusive') === 0,
   },
   'suite-deletes': {
     title: 'the kv suite with a custom driver, against deletes that are 30% slower',
@@ -201,8 +201,7 @@ async function suite(name: string, sides: readonly string[]): Promise<Seen> {
     '--suite',
     name,
     ...sides,
-    '--tolerance',
-    '5%',
+    ...['--tolerance', '10%', '--tolerance', 'overall=2%'],
   ]);
   const { conclusion, loads } = comparison;
   const worse = loads.filter(({ state }) => state === 'worse' || state === 'broken').map((load) => load.name);
