@@ -49,8 +49,8 @@ interface LoadedData {
   readonly threads: readonly SharedThreads[] | undefined;
 }
 
-/** A load that has larger versions gets the largest whose preload is likely to take at most this long. */
-const fillMsMax = 1000;
+/** A load that has larger versions gets the largest whose preload would take at most this long at the trial's speed. */
+const fillMsMax = 4000;
 
 export class SharedStores {
   /** The product and version of each side, once it is known. */
