@@ -44,7 +44,8 @@ export const kvSuite: BuiltInSuite = {
     'update-large': { ...updates, ...large },
     'insert-delete': { ...deletes, ...absent },
     'insert-delete-large': { ...deletes, ...absent, ...large },
-    'delete-missing': { operations: [['delete', 1]], ...misses },
+    // With a preload of its own, this load first checks that the keys which it deletes do not exist.
+    'delete-missing': { operations: [['delete', 1]], ...misses, keepsData: false },
     'mixed-1-worker': { ...mixed, workers: 1 },
     'mixed-64-workers': { ...mixed, workers: 64 },
     memory: {

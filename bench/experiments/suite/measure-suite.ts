@@ -88,7 +88,12 @@ class LoadProgress implements MeasuredLoad {
       const otherErrors = await this.#otherErrors(stores, visit, request);
       if (signal.aborted) return;
       judgement = this.#judge(visit, pair, otherErrors);
-      this.judgement = judgement ?? this.judgement;
+      // A failure holds whenever it is seen, although the load may be measured again for the mean over the loads.
+      if (
+        judgement !== undefined &&
+        (this.outlook.state !== 'failed' || judgement.outlook.state === 'failed')
+      )
+        this.judgement = judgement;
     }
   }
 
@@ -132,12 +137,7 @@ class LoadProgress implements MeasuredLoad {
     const unknownSize = isFirst ? judgeUnknownSize(load, measured) : undefined;
     if (unknownSize !== undefined || pair === 0) return unknownSize ?? this.judgement;
     this.pairs.set(pair, measured);
-    const judgement =
-      load.sides.length === 1 ? judgeSingle(load, this.pairs) : judgeLoad(load, this.pairs, this.#rules);
-    // A failure holds whenever it is seen, although the load may be measured again for the mean over the loads.
-    return this.judgement.state === 'worse' && judgement.outlook.state !== 'failed'
-      ? this.judgement
-      : judgement;
+    return load.sides.length === 1 ? judgeSingle(load, this.pairs) : judgeLoad(load, this.pairs, this.#rules);
   }
 
   #judge(visit: Visit, pair: number, otherErrors: readonly SideError[]): Judgement | undefined {
