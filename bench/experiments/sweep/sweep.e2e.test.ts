@@ -98,6 +98,7 @@ test(
         runs: [],
         damaged: [],
         unfinished: [],
+        series: [],
       });
     }),
   120_000,
