@@ -151,8 +151,8 @@ async function storeOf({
   profiler,
 }: RunBenchOptions): Promise<StartedStore | undefined> {
   const mayGetFaults = watch !== undefined;
-  const nodeOption = await profiler?.open(plan);
-  return startStore({ plan, signal, note, warn, mayGetFaults, nodeOption }).catch((error: unknown) => {
+  const runtimeOptions = await profiler?.open(plan);
+  return startStore({ plan, signal, note, warn, mayGetFaults, runtimeOptions }).catch((error: unknown) => {
     // Ctrl-C cancels the start.
     if (!signal.aborted) throw error;
     return undefined;

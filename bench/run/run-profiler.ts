@@ -2,13 +2,14 @@ import type { Profile } from '../../results/profile.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { LoadHost } from '../load/load-threads.js';
+import type { RuntimeOptions } from '../stores/runtime-options.js';
 import type { StartedStore } from '../stores/started-store.js';
 
 /** Profiles one run, which calls these methods in order. None rejects, so that a profile cannot cost the run. */
 export interface RunProfiler {
   readonly subject: Profile['subject'];
-  /** Resolves with an option for the Node.js processes of the store that is about to start. */
-  open(plan: BenchPlan): Promise<string | undefined>;
+  /** Resolves with the options that the store needs to be profiled. */
+  open(plan: BenchPlan): Promise<RuntimeOptions | undefined>;
   start(plan: BenchPlan, store: StartedStore | undefined): Promise<void>;
   /** Returns the host for the measured load. */
   watching(plan: BenchPlan, host: LoadHost): LoadHost;

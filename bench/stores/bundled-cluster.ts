@@ -1,6 +1,7 @@
 // Starts the cluster that a run uses when no endpoint is set, and injects faults into it. The servers are
 // real processes on free loopback ports, and they exit with the run however it ends. This file is loaded on
 // demand, because the server's code takes 15 MB of memory.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -15,6 +16,7 @@ import { needOwnNetwork, type PlannedFault } from '../faults/index.js';
 import { nodeText } from '../faults/planned-fault.js';
 import { cutLinks } from './cut-links.js';
 import { moduleDigest } from './module-files.js';
+import type { RuntimeOptions } from './runtime-options.js';
 import type { NodeControl, StartedStore } from './started-store.js';
 
 const errorLengthMax = 600;
@@ -25,11 +27,11 @@ interface ClusterRequest {
   faults: readonly PlannedFault[];
   /** Whether faults may be injected during the run. */
   mayGetFaults: boolean;
-  nodeOption?: string | undefined;
+  runtimeOptions?: RuntimeOptions | undefined;
 }
 
 export async function startBundledCluster(
-  { cluster: plan, modules, faults, mayGetFaults, nodeOption }: ClusterRequest,
+  { cluster: plan, modules, faults, mayGetFaults, runtimeOptions }: ClusterRequest,
   onLost: (name: string) => void,
 ): Promise<StartedStore> {
   const { nodes, ringSize, n, r, w, consistency, dataDir, durability } = plan;
@@ -52,7 +54,7 @@ export async function startBundledCluster(
       basePort,
       data,
       ...moduleOptions(modules),
-      execArgv: nodeOption === undefined ? [] : [nodeOption],
+      execArgv: runtimeOptions?.NODE_OPTIONS === undefined ? [] : [runtimeOptions.NODE_OPTIONS],
       ownHosts: needOwnNetwork(faults),
       onExit: (index) => {
         down.add(index);

@@ -1,5 +1,6 @@
 // The nodes of a store that rkv started from a definition. A node is a server and, for Sentinel, the coordinator
 // beside it. Faults treat the two as one machine.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoreUse } from '../../drivers/store/isolation.js';
 import type {
@@ -13,6 +14,7 @@ import type { Undo } from '../faults/fault-runner.js';
 import { nodeText } from '../faults/planned-fault.js';
 import { freePorts, type NodePorts } from './free-ports.js';
 import type { NodeNetwork } from './node-network.js';
+import type { RuntimeOptions } from './runtime-options.js';
 import { StoreNode } from './store-node.js';
 
 export const failureTimeoutMsDefault = 1000;
@@ -29,8 +31,7 @@ export interface GroupRequest extends Pick<StoreNodeOptions, 'program' | 'args' 
   network?: NodeNetwork | undefined;
   /** A command that the servers run under, such as `taskset -c 0-3`. */
   prefix?: readonly string[] | undefined;
-  /** Added to NODE_OPTIONS. */
-  nodeOption?: string | undefined;
+  runtimeOptions?: RuntimeOptions | undefined;
   /** Aborting this signal cancels the start. */
   signal?: AbortSignal | undefined;
   /** Returns unused ports for each node. The default picks them at random. */
@@ -148,7 +149,7 @@ export class NodeGroup {
             failureTimeoutMs,
             // In a network namespace, the prefix changes the user instead.
             definition: network === undefined ? own : { ...own, refusesRoot: false },
-            nodeOption: this.#request.nodeOption,
+            runtimeOptions: this.#request.runtimeOptions,
             listensOn: address[listens],
             prefix: [...(network?.prefixOf(index, own.refusesRoot === true) ?? []), ...prefix],
             warn: this.#request.warn,

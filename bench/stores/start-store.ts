@@ -9,6 +9,7 @@ import { definitionOf } from './find-store.js';
 import { NodeGroup } from './node-group.js';
 import { NodeNetwork } from './node-network.js';
 import { pinGenerator } from './pin-cores.js';
+import type { RuntimeOptions } from './runtime-options.js';
 import type { StartedStore, StartedTopology } from './started-store.js';
 
 interface StartOptions {
@@ -19,7 +20,7 @@ interface StartOptions {
   /** Whether faults that are not in the plan may be injected during the run. */
   mayGetFaults: boolean;
   /** An option for every Node.js process of the store. */
-  nodeOption?: string | undefined;
+  runtimeOptions?: RuntimeOptions | undefined;
 }
 
 /** The allowance for connections that rkv opens in addition to the workers' connections. */
@@ -27,7 +28,7 @@ const spareConnections = 20;
 
 /** Resolves with undefined if the plan uses a store that is already running. */
 export async function startStore(options: StartOptions): Promise<StartedStore | undefined> {
-  const { plan, note, mayGetFaults, nodeOption } = options;
+  const { plan, note, mayGetFaults, runtimeOptions } = options;
   const { store, cluster, faults } = plan;
   if (store?.launch !== undefined) return launchStore(store.label, store.launch, options);
   if (cluster === undefined) return undefined;
@@ -35,7 +36,7 @@ export async function startStore(options: StartOptions): Promise<StartedStore | 
   // Import on demand, so that other runs do not load the server's code.
   const { startBundledCluster } = await import('./bundled-cluster.js');
   const modules = store?.modules ?? [];
-  return startBundledCluster({ cluster, modules, faults, mayGetFaults, nodeOption }, (name) =>
+  return startBundledCluster({ cluster, modules, faults, mayGetFaults, runtimeOptions }, (name) =>
     note(`Server ${name} has stopped unexpectedly.`),
   );
 }
@@ -43,7 +44,7 @@ export async function startStore(options: StartOptions): Promise<StartedStore | 
 async function launchStore(
   label: string,
   launch: PlannedLaunch,
-  { plan, signal, note, warn, nodeOption }: StartOptions,
+  { plan, signal, note, warn, runtimeOptions }: StartOptions,
 ): Promise<StartedStore> {
   const { program, args, cluster } = launch;
   note(cluster === undefined ? `Starting ${label} ...` : `Starting ${label} with ${cluster.nodes} nodes ...`);
@@ -76,7 +77,7 @@ async function launchStore(
       failureTimeoutMs: cluster?.failureTimeoutMs ?? undefined,
       // The count is doubled, because the preload's connections may still be closing when the load connects.
       connections: 2 * concurrentWorkers + spareConnections,
-      nodeOption,
+      runtimeOptions,
       prefix: pinning && ['taskset', '-c', pinning.store],
       onLost: (node, report) => {
         lost.push(cluster === undefined ? label : nodeText(node));

@@ -1,4 +1,5 @@
 // One process that rkv started, with its port and temporary folder. It can be killed, paused and restarted.
+
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { basename } from 'node:path';
@@ -13,6 +14,7 @@ import { GuardedFolder, type GuardedProcess } from './guarded-folder.js';
 import { findServer, type ServerPlace } from './listening-processes.js';
 import { logExcerpt } from './log-excerpt.js';
 import { watchForAnswer } from './pause-check.js';
+import { type RuntimeOptions, withRuntimeOptions } from './runtime-options.js';
 import { storeEnvironment } from './store-environment.js';
 
 const startMsMax = 120_000;
@@ -29,8 +31,7 @@ export interface NodeRequest extends Omit<StoreNodeOptions, 'folder'> {
   listensOn?: number;
   /** A command that the server runs under, such as `taskset -c 0-3`. */
   prefix?: readonly string[] | undefined;
-  /** Added to NODE_OPTIONS. */
-  nodeOption?: string | undefined;
+  runtimeOptions?: RuntimeOptions | undefined;
   /** Aborting this signal cancels the start. */
   signal?: AbortSignal | undefined;
   /** Called if the server exits by itself after it was ready. */
@@ -210,10 +211,10 @@ export class StoreNode {
   }
 
   #spawn(command: readonly string[]): GuardedProcess {
-    const { prefix = [], isolation, nodeOption } = this.#request;
+    const { prefix = [], isolation, runtimeOptions } = this.#request;
     const env = storeEnvironment(process.env, this.options, isolation?.hiddenVariables);
-    if (nodeOption !== undefined) env.NODE_OPTIONS = `${env.NODE_OPTIONS ?? ''} ${nodeOption}`;
-    return this.#folder.spawn([...prefix, ...command], env, this.#request.definition.cwd);
+    const { cwd } = this.#request.definition;
+    return this.#folder.spawn([...prefix, ...command], withRuntimeOptions(env, runtimeOptions), cwd);
   }
 
   async #initialize(): Promise<void> {

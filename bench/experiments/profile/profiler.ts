@@ -16,6 +16,7 @@ import { GuardedFolder } from '../../stores/guarded-folder.js';
 import { listeningProcesses } from '../../stores/listening-processes.js';
 import { moduleFiles } from '../../stores/module-files.js';
 import { processTree } from '../../stores/process-tree.js';
+import type { RuntimeOptions } from '../../stores/runtime-options.js';
 import type { StartedStore } from '../../stores/started-store.js';
 import type { SeriesRun } from '../series/series.js';
 import { NodeRecorder } from './node-recorder.js';
@@ -53,12 +54,13 @@ export class Profiler implements RunProfiler {
     this.subject = subject;
   }
 
-  open(plan: BenchPlan): Promise<string | undefined> {
+  open(plan: BenchPlan): Promise<RuntimeOptions | undefined> {
     return this.#attempt(async () => {
       if (plan.agents !== undefined) throw new RkvError('agents generate the load. Profile without them');
       if (this.subject === 'driver') return void allowInlining(false);
       this.#folder = new GuardedFolder();
-      return startsStore(plan) ? this.#node.listen(this.#folder.path) : undefined;
+      if (!startsStore(plan)) return undefined;
+      return { NODE_OPTIONS: await this.#node.listen(this.#folder.path) };
     });
   }
 
