@@ -295,6 +295,8 @@ const loadConfigSchema = z.object({
   thinkTime: thinkTimeSchema.nullable().optional(),
   rampUpSeconds: z.number().optional(),
   warmUpSeconds: z.number().optional(),
+  /** The operations that an automatic warm-up was to send at full speed before the run. */
+  warmUpOperations: z.number().optional(),
   coolDownSeconds: z.number().optional(),
   /** null for no limit. */
   operationsMax: z.number().nullable().optional(),

@@ -161,6 +161,14 @@ export const sweepSchema = z.object({
   slo: z.array(z.string()).optional(),
   /** Set unless slices were never tried. It lists the points that are measured in whole runs instead, and why. */
   wholeRuns: z.array(z.object({ point: index, reason: z.string() })).optional(),
+  /** The automatic warm-up of every run, and warnings about stores that it leaves cold. A resumed sweep keeps it. */
+  warmUp: z
+    .object({
+      ms: z.number(),
+      burst: z.object({ operations: z.number(), durationMsMax: z.number() }).optional(),
+      cautions: z.array(z.string()),
+    })
+    .optional(),
   /** The machine and the versions of rkv and Node.js, by name. */
   environment: z.record(z.string(), z.string()),
   /** The number of failed runs that `--resume` discarded and ran again. */

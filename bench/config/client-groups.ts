@@ -127,6 +127,17 @@ export function isConstantLoad({ trace, mode }: GroupPlan): boolean {
   return trace === undefined && (mode.kind === 'max' || isConstant(mode.schedule.profile));
 }
 
+/** Returns true if the run has faults, stages or the like, whose times and counts depend on how long its phases are. */
+export function hasOwnTimetable(plan: BenchPlan): boolean {
+  if (plan.faults.length > 0 || Number.isFinite(plan.operationsMax)) return true;
+  if (plan.loads.some(({ startMs, durationMs }) => (startMs ?? durationMs) !== undefined)) return true;
+  return groupsOf(plan).some(({ plan: { mode } }) => {
+    if (mode.kind === 'max') return mode.rampUpMs !== undefined;
+    const { spans, repeats } = mode.schedule.profile;
+    return !repeats || spans.some(({ kind }) => kind !== 'hold') || spans.length > 1;
+  });
+}
+
 export function groupPlans(plan: BenchPlan): GroupPlan[] {
   return plan.loads.map((load) => planOf(load, plan));
 }

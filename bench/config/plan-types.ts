@@ -35,6 +35,8 @@ export interface RunSettings extends Pick<PlannedData, 'setup' | 'teardown' | 'c
   warmUpMs: number;
   /** Whether to warm up the bundled servers with the same load until their throughput is steady. */
   warmsUntilSteady?: boolean;
+  /** The operations that a started store gets at full speed before a paced run, so that its code is compiled. */
+  warmUpBurst?: WarmUpBurst;
   coolDownMs: number;
   /** Infinity for no limit. */
   operationsMax: number;
@@ -123,4 +125,10 @@ export interface PlannedLoad {
   durationMs?: number;
   /** Each worker opens a new connection after this many operations. */
   reconnectAfter?: number;
+}
+
+export interface WarmUpBurst {
+  readonly operations: number;
+  /** A store that is too slow for the operations gets fewer. */
+  readonly durationMsMax: number;
 }

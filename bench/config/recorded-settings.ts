@@ -110,6 +110,12 @@ const table = {
     compared: { name: 'warm-up', value: (config) => withUnit(config.warmUpSeconds, 's') },
     replay: { restoreLoad: (seconds) => ({ warmUp: `${seconds}s` }) },
   },
+  warmUpOperations: {
+    flags: [],
+    write: (plan) => plan.warmUpBurst?.operations,
+    compared: 'no',
+    replay: 'derived',
+  },
   coolDownSeconds: {
     flags: ['coolDown'],
     write: (plan) => plan.coolDownMs / 1000,
@@ -373,6 +379,7 @@ function groupConfigs(plan: BenchPlan): Config['groups'] {
     const { startMs, durationMs, reconnectAfter, settings } = plan.loads[index]!;
     const {
       warmUpSeconds: _,
+      warmUpOperations: _burst,
       coolDownSeconds: _coolDown,
       cluster: _cluster,
       faults: _faults,

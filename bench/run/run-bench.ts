@@ -24,6 +24,7 @@ import { type InstanceThreads, RunSessions } from './run-sessions.js';
 import { RunVerification } from './run-verification.js';
 import type { OverwritePause } from './store-data/overwrite-pause.js';
 import { type Announcement, RunData } from './store-data/run-data.js';
+import type { WarmUpContext } from './warm-up-load.js';
 import { warmUpServers } from './warm-up-servers.js';
 
 /** Makes a run take turns with others. */
@@ -37,7 +38,15 @@ export interface RunInSlices {
   onStore(store: StartedStore | undefined): void;
 }
 
+/** Takes the place of the measured load. The run prepares the store and cleans up as usual, and has no results. */
+export interface OtherLoad {
+  /** Called once the store has started. If it returns false, the run ends before it writes anything. */
+  isWanted(plan: BenchPlan, store: StartedStore | undefined): boolean;
+  run(context: WarmUpContext): Promise<void>;
+}
+
 export interface RunBenchOptions extends RunOptions {
+  instead?: OtherLoad | undefined;
   slices?: RunInSlices | undefined;
   charts: boolean;
   /** Receives the announcement of which keys will be written, before the first write. Defaults to `note`. */
@@ -107,6 +116,7 @@ async function runOnStore(
   { kept, ...place }: RunPlace,
 ): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, slices, profiler, onWrites = ({ line }) => note(line) } = options;
+  if (options.instead?.isWanted(plan, place.store) === false) return undefined;
   const sessions = new RunSessions(kept ?? slices?.ownThreads);
   slices?.onStore(place.store);
   const storeProbe = new StoreProbe({
@@ -132,7 +142,8 @@ async function runOnStore(
     await sessions.decideOrder({ ...unmeasured, found }, verification);
     await data.fill();
     if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
-    if (signal.aborted) return undefined;
+    if (!signal.aborted) await options.instead?.run(unmeasured);
+    if (signal.aborted || options.instead !== undefined) return undefined;
     await profiler?.start(plan, place.store);
     const host = sessions.on(slices?.host ?? place.host);
     const { crashes } = sessions;

@@ -32,3 +32,4 @@ export {
 } from './significance.js';
 export { type Silence, SilenceWatch } from './silences.js';
 export { hasSettled, settlingWindows, steadySecondsMin, steadyStateOf } from './steady-state.js';
+export { WarmUpCurve } from './warm-up-curve.js';

@@ -165,7 +165,7 @@ async function measure(given: CompareArguments & CompareLine): Promise<number> {
   const needs = new SeriesNeeds(plan.sides);
   const base = given.results ?? runFlags.results.default;
   return runSeries({ kind: 'compare', given, needs, base, name: given.name }, async (series) => {
-    const measured = await measureComparison(series, plan);
+    const { comparison: measured, sides } = await measureComparison(series, plan);
     const cautions = [...(given.revisions?.cautions ?? []), ...series.cautions, ...measured.cautions];
     const comparison = withAnswer({ ...measured, cautions });
     const isComplete = comparison.conclusion.exitCode !== ExitCode.interrupted;
@@ -177,7 +177,7 @@ async function measure(given: CompareArguments & CompareLine): Promise<number> {
       const { profileSides, profilesText } = await import('../profile/index.js');
       const { confidence, slices } = comparison;
       const profiles = await profileSides(series, {
-        sides: plan.sides,
+        sides,
         wish,
         confidence,
         wasSliced: !!slices,

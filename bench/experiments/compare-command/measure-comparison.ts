@@ -6,6 +6,7 @@ import { type Check, conclude } from '../../../results/checks.js';
 import { counted } from '../../../results/format.js';
 import { plannedMs } from '../../load/load-plan.js';
 import { metricValue } from '../../statistics/index.js';
+import { pairsMin } from '../../statistics/paired/decide-effect.js';
 import type { CompareSettings } from '../compare/compare-line.js';
 import { compareSides } from '../compare/compare-sides.js';
 import type { Comparison } from '../compare/comparison.js';
@@ -16,6 +17,9 @@ import { tooFewText } from '../compare/estimate-runs.js';
 import { noiseFloor } from '../compare/noise-floor.js';
 import { runsNeeded } from '../compare/test-difference.js';
 import { compareInSlices } from '../paired/compare-in-slices.js';
+import { slicedPlan } from '../paired/timetable.js';
+import { noWarmUp, type WarmUp } from '../series/choose-warm-up.js';
+import { findWarmUp, mayWarmUp, withWarmUp } from '../series/find-warm-up.js';
 import type { Series } from '../series/series.js';
 import { measureSides } from './measure-sides.js';
 import { type ComparisonPlan, wholeRunDefaults } from './plan-comparison.js';
@@ -23,9 +27,44 @@ import { type ComparisonPlan, wholeRunDefaults } from './plan-comparison.js';
 /** A pair is cut off only well after --max-time, and a very short limit still allows a first pair. */
 const cutOff = { factor: 1.05, msMin: 30_000 };
 
-export async function measureComparison(series: Series, plan: ComparisonPlan): Promise<Comparison> {
+/** `sides` in the result have the warm-up that the comparison used. */
+export async function measureComparison(
+  series: Series,
+  plan: ComparisonPlan,
+): Promise<{ comparison: Comparison; sides: readonly PlannedSide[] }> {
   const { maxTimeMs } = plan.settings;
   if (maxTimeMs !== undefined) series.stopIn(Math.max(cutOff.msMin, cutOff.factor * maxTimeMs));
+  const startedMs = performance.now();
+  const warmUp = await warmUpOf(series, plan);
+  const sides = plan.sides.map((side) => withWarmUp(side, warmUp));
+  const comparison = await measureInTime(series, {
+    ...withTimeLeft(plan, startedMs),
+    sides,
+    wholeSides: plan.wholeSides.map((side) => withWarmUp(side, warmUp)),
+  });
+  return { comparison: { ...comparison, cautions: [...warmUp.cautions, ...comparison.cautions] }, sides };
+}
+
+async function warmUpOf(series: Series, { sides, method, settings }: ComparisonPlan): Promise<WarmUp> {
+  if (!sides.every(mayWarmUp)) return noWarmUp;
+  const planned = sides.map((side) =>
+    method === 'slices' ? { ...side, plan: slicedPlan(side.plan) } : side,
+  );
+  const { maxTimeMs } = settings;
+  if (maxTimeMs === undefined) return findWarmUp(series, planned);
+  const pairs = settings.pairs ?? pairsMin;
+  return findWarmUp(series, planned, {
+    budget: { spareMs: maxTimeMs - pairs * pairMs(planned), warmUps: pairs * sides.length },
+  });
+}
+
+function withTimeLeft(plan: ComparisonPlan, startedMs: number): ComparisonPlan {
+  const { settings } = plan;
+  const maxTimeMs = settings.maxTimeMs && Math.max(1, settings.maxTimeMs - (performance.now() - startedMs));
+  return { ...plan, settings: { ...settings, maxTimeMs } };
+}
+
+async function measureInTime(series: Series, plan: ComparisonPlan): Promise<Comparison> {
   const comparison = await (plan.method === 'slices' ? inSlices : inWholeRuns)(series, plan);
   if (!series.isOutOfTime || comparison.conclusion.outcome !== 'inconclusive') return comparison;
   const reason = `ran out after ${counted(comparison.baseline.runs, 'pair')}; raise it, or use a smaller preload or --duration`;
@@ -54,8 +93,8 @@ async function inSlices(series: Series, plan: ComparisonPlan): Promise<Compariso
     chooseGate: plan.gateOf,
   });
   if (unsuitable === undefined) return comparison;
-  const maxTimeMs = settings.maxTimeMs && Math.max(1, settings.maxTimeMs - (performance.now() - startedMs));
-  const hasTime = fittingPairs(plan.wholeSides, maxTimeMs) >= 2;
+  const rest = withTimeLeft(plan, startedMs);
+  const hasTime = fittingPairs(plan.wholeSides, rest.settings.maxTimeMs) >= 2;
   if (isForced || !hasTime) {
     const reason = `${unsuitable}; ${hasTime ? 'use --method runs' : 'whole runs need a longer --max-time'}`;
     return withObstacle(comparison, { name: 'slices', reason }, settings);
@@ -66,7 +105,7 @@ async function inSlices(series: Series, plan: ComparisonPlan): Promise<Compariso
     await mkdir(abandoned, { recursive: true });
     await rename(join(series.folder, folderName), join(abandoned, folderName));
   }
-  return inWholeRuns(series, { ...plan, settings: { ...settings, maxTimeMs }, reason: unsuitable });
+  return inWholeRuns(series, { ...rest, reason: unsuitable });
 }
 
 async function inWholeRuns(series: Series, plan: ComparisonPlan): Promise<Comparison> {
@@ -103,10 +142,13 @@ async function inWholeRuns(series: Series, plan: ComparisonPlan): Promise<Compar
 /** A rough allowance for starting, preparing and finishing one run. */
 const runOverheadMs = 1000;
 
-function fittingPairs(sides: readonly PlannedSide[], maxTimeMs: number | undefined): number {
+function pairMs(sides: readonly PlannedSide[]): number {
   const lengths = sides.map(({ plan }) => plannedMs(plan)).map((ms) => (Number.isFinite(ms) ? ms : 0));
-  const pairMs = lengths.reduce((sum, ms) => sum + ms + runOverheadMs, 0);
-  return Math.floor((maxTimeMs ?? Number.POSITIVE_INFINITY) / pairMs);
+  return lengths.reduce((sum, ms) => sum + ms + runOverheadMs, 0);
+}
+
+function fittingPairs(sides: readonly PlannedSide[], maxTimeMs: number | undefined): number {
+  return Math.floor((maxTimeMs ?? Number.POSITIVE_INFINITY) / pairMs(sides));
 }
 
 function inFolders(sides: readonly PlannedSide[], { folder }: Series): PlannedSide[] {

@@ -2,7 +2,7 @@
 import { basename, extname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { BenchPlan } from '../../config/bench-plan.js';
-import { groupsOf } from '../../config/client-groups.js';
+import { hasOwnTimetable } from '../../config/client-groups.js';
 import { parseStoreSpec } from '../../config/plan-store.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import {
@@ -62,7 +62,7 @@ export async function planSides(
     plan: withCommand(run.plan, sources[index]!.spec),
     label: labels[index]!,
     folderName: folderNames[index]!,
-    hasOwnDuration: run.given.has('duration') || hasOtherEnd(run.plan),
+    hasOwnDuration: run.given.has('duration') || hasOwnTimetable(run.plan),
     isClient,
   }));
   return { sides, subject };
@@ -80,17 +80,6 @@ function subjectOf(runs: readonly PreparedRun[], specs: readonly SideSpec[]): Su
   return runs.every(({ found }) => isDeepStrictEqual(found.reference, runs[0]!.found.reference))
     ? 'stores'
     : 'both';
-}
-
-/** Returns true if something other than a duration decides how long the run has to be. */
-function hasOtherEnd(plan: BenchPlan): boolean {
-  if (plan.faults.length > 0 || Number.isFinite(plan.operationsMax)) return true;
-  if (plan.loads.some(({ startMs, durationMs }) => (startMs ?? durationMs) !== undefined)) return true;
-  return groupsOf(plan).some(({ plan: { mode } }) => {
-    if (mode.kind === 'max') return mode.rampUpMs !== undefined;
-    const { spans, repeats } = mode.schedule.profile;
-    return !repeats || spans.some(({ kind }) => kind !== 'hold') || spans.length > 1;
-  });
 }
 
 /** Derives unique labels from file names: the extension is dropped, and duplicates are numbered. */

@@ -9,6 +9,8 @@ import { declareFlags } from '../../config/declare-flags.js';
 import { flagText, modeFlags, type RunArguments } from '../../config/flags.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import { noWarmUp } from '../series/choose-warm-up.js';
+import { findWarmUp, mayWarmUpTrials, withWarmUp } from '../series/find-warm-up.js';
 import { runSeries } from '../series/run-series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { interruptedSearch } from './conclude-search.js';
@@ -105,13 +107,15 @@ async function search(given: SearchArguments): Promise<number> {
   const request = { given, needs: new SeriesNeeds([first]), base: first.plan.testDir };
   return runSeries({ kind: 'search', ...request }, async (series) => {
     const testDir = join(series.folder, 'trials');
+    const warmUp = mayWarmUpTrials(first) ? await findWarmUp(series, [first]) : noWarmUp;
+    for (const caution of warmUp.cautions) series.warnOnce(`Warning: ${caution}.`);
     const report = await runSearch({
       start,
       earlier,
       group: given.group,
       strict: given.strict,
       runAt: async (rate, boundBefore) => {
-        const { plan, found } = await prepareAt(rate);
+        const { plan, found } = withWarmUp(await prepareAt(rate), warmUp);
         // A longer trial would dilute a group that runs for a fixed time.
         const isFixed = groupsOf(plan).some(({ isPartTime }) => isPartTime);
         const durationMs = isFixed ? plan.durationMs : trialMs({ ...plan, rate, boundBefore });
@@ -142,11 +146,10 @@ function trialPlanner(config: ResolvedConfig, { slo, group, ...flags }: SearchAr
       {
         ...flags,
         ...(flags.duration === undefined && file.duration === undefined ? { duration: trialDuration } : {}),
-        ...(flags.warmUp === undefined && file.warmUp === undefined ? { warmUp: trialWarmUp } : {}),
         ...(group === undefined && { rate: `${rate}` }),
         threshold: slo,
       },
-      { raw: false },
+      { raw: false, warmUp: trialWarmUp },
       group === undefined ? {} : { above: { groups: { [group]: { rate } } } },
     );
 }

@@ -4,6 +4,7 @@ import { groupPlans } from '../../config/client-groups.js';
 import { waitMsMax } from '../../config/time-schema.js';
 import { isExistingStore } from '../../run/store-data/inspect-store.js';
 import type { CompareSettings } from '../compare/compare-line.js';
+import { withWarmUp } from '../series/find-warm-up.js';
 import type { Series } from '../series/series.js';
 import { concludeSuite } from './conclude-suite.js';
 import { gatedMetrics } from './judge-load.js';
@@ -16,6 +17,7 @@ interface Assessment {
     SuiteReport,
     'suite' | 'sides' | 'confidence' | 'tolerance' | 'seconds' | 'overall' | 'loads' | 'conclusion'
   >;
+  readonly cautions: readonly string[];
   /** Returns the runs of a load as it was measured, with their preload and cleanup. */
   runsOf(load: SuiteLoad): SuiteLoad['sides'];
 }
@@ -36,9 +38,11 @@ export async function assessSuite(
   if (hasDeadline) setTimeout(() => deadline.abort(), Math.min(maxTimeMs, waitMsMax)).unref();
   const signal = AbortSignal.any([series.signal, deadline.signal]);
   const stores = new SharedStores(series, plan, signal);
+  const afterTrial = (remaining: readonly SuiteLoad[]): Promise<void> =>
+    stores.findWarmUp(remaining, maxTimeMs && maxTimeMs - (performance.now() - startedMs));
   const measured = await measureSuite(
     { note: series.note, signal },
-    { loads, stores, rules, hasDeadline },
+    { loads, stores, rules, hasDeadline, afterTrial },
   ).finally(() => stores.close());
   const found = {
     suite: plan.name,
@@ -52,5 +56,9 @@ export async function assessSuite(
     seconds: (performance.now() - startedMs) / 1000,
     ...concludeSuite(measured, { ...settings, ...rules, skipped, isInterrupted: series.isInterrupted }),
   };
-  return { found, runsOf: (load) => stores.runsOf(stores.sized(load)) };
+  const runsOf: Assessment['runsOf'] = (load) =>
+    stores
+      .runsOf(stores.sized(load))
+      .map((side) => (load.mayWarmUp ? withWarmUp(side, stores.warmUp) : side));
+  return { found, cautions: stores.warmUp.cautions, runsOf };
 }

@@ -22,6 +22,8 @@ interface SuiteRequest {
   readonly rules: SuiteRules;
   /** Whether the signal ends the suite after --max-time. */
   readonly hasDeadline: boolean;
+  /** Called with the loads that remain to be measured. */
+  afterTrial?(loads: readonly SuiteLoad[]): Promise<void>;
 }
 
 /** Without --max-time, a suite gets at least this many pairs, because a failure among many loads needs about ten. */
@@ -36,7 +38,7 @@ const trialLoads = 16;
 
 export async function measureSuite(
   series: Pick<Series, 'note' | 'signal'>,
-  { loads, stores, rules, hasDeadline }: SuiteRequest,
+  { loads, stores, rules, hasDeadline, afterTrial }: SuiteRequest,
 ): Promise<MeasuredLoad[]> {
   const startedMs = performance.now();
   const all = loads.map((load) => new LoadProgress(load, rules));
@@ -53,6 +55,7 @@ export async function measureSuite(
     const overall = rules.overallTolerance === undefined ? undefined : judgeOverall(all, rules);
     next = nextLoads(all, overall);
     await stores.endPair();
+    if (pair === 0) await afterTrial?.(next.map(({ load }) => load));
     const elapsedMs = performance.now() - startedMs;
     if (pair > 0) series.note(progressLine(pair, all, overall, elapsedMs));
     const pairsWanted = defaultPairsMin * (next.length <= fewLoadsShare * all.length ? 2 : 1);

@@ -14,6 +14,7 @@ import { checkLoad } from '../../run/check-run.js';
 import { prepareRun } from '../../run/prepare-run.js';
 import { isExistingStore } from '../../run/store-data/inspect-store.js';
 import type { Metric } from '../../statistics/index.js';
+import { groupOf } from '../../statistics/metric.js';
 import type { CompareLine } from '../compare/compare-line.js';
 import type { Subject } from '../compare/comparison-gate.js';
 import { type PlannedSide, planSides } from '../compare/comparison-sides.js';
@@ -21,6 +22,7 @@ import type { Tolerances } from '../compare/tolerances.js';
 import { sliceObstacle } from '../paired/slice-obstacle.js';
 import { slicedDurationsMs, sliceMsMin } from '../paired/timetable.js';
 import { ArgumentReader } from '../read-arguments.js';
+import { canLengthenWarmUp } from '../series/find-warm-up.js';
 import { batchKeys } from './batch-keys.js';
 import type { LoadFacts } from './built-in-suite.js';
 import { operationKeys } from './inherit-load.js';
@@ -34,6 +36,8 @@ export interface SuiteLoad {
   readonly sides: readonly PlannedSide[];
   /** Whether all its commands are those of a built-in suite, which are known to stay under the key prefix. */
   readonly isBuiltIn: boolean;
+  /** Set unless the user has chosen the load's warm-up, or the load measures only the size of its data. */
+  readonly mayWarmUp?: boolean;
   /** Undefined for the default gate. */
   readonly metrics: readonly Metric[] | undefined;
   /** Set if the load has a tolerance of its own, in place of the suite's. */
@@ -90,7 +94,8 @@ export async function planSuite(
     groupPlans(stores[0]!.plan)[0]!.keyPrefix ??
     (areStarted ? 'rkv:' : `rkv:${randomBytes(3).toString('hex')}:`);
   const hasGivenKeys = given.keyGenerator !== undefined || settingsIn([shared]).has('keyGenerator');
-  const context = { given, stores, keyPrefix, hasGivenKeys };
+  const hasGivenWarmUp = given.warmUp !== undefined || settingsIn([shared]).has('warmUp');
+  const context = { given, stores, keyPrefix, hasGivenKeys, hasGivenWarmUp };
   // One store has no baseline that it could be worse than.
   const ifCompared = (share: number | undefined): number | undefined =>
     stores.length > 1 ? share : undefined;
@@ -179,6 +184,7 @@ interface Context {
   readonly keyPrefix: string;
   /** Whether a flag or `--config` sets the key generator of all loads. */
   readonly hasGivenKeys: boolean;
+  readonly hasGivenWarmUp: boolean;
 }
 
 async function planLoad(load: WrittenLoad, context: Context): Promise<SuiteLoad> {
@@ -202,9 +208,12 @@ async function planLoad(load: WrittenLoad, context: Context): Promise<SuiteLoad>
     const sides = await sidesWith(count);
     larger.push({ factor: count / keyCount, sides, sharedData: sharedDataOf(load, sides, gated) });
   }
+  const isTimed = gated.length === 0 || gated.some((metric) => groupOf(metric) !== 'store-size');
+  const isFree = isTimed && !context.hasGivenWarmUp && !load.hasGivenWarmUp;
   return {
     name,
     isBuiltIn,
+    mayWarmUp: isFree && sides.every(({ plan }) => canLengthenWarmUp(plan)),
     sides,
     metrics: gated.length > 0 ? gated : undefined,
     sharedData: sharedDataOf(load, sides, gated),

@@ -5,6 +5,7 @@ import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { oneLine } from '../../../results/format.js';
 import { formatCount } from '../../../results/text/formats.js';
 import { overlaid } from '../../config/config-layer.js';
+import { settingsIn } from '../../config/overridden-settings.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import { readTolerances, type Tolerances } from '../compare/tolerances.js';
@@ -22,6 +23,8 @@ export interface WrittenLoad extends LoadFacts {
   readonly tolerance?: number | undefined;
   /** Whether every command of the load is that of a built-in suite. */
   readonly isBuiltIn: boolean;
+  /** Whether the suite file sets the load's warm-up. */
+  readonly hasGivenWarmUp?: boolean;
 }
 
 export interface WrittenSuite {
@@ -119,6 +122,7 @@ export function parseSuite(written: unknown): WrittenSuite {
     const original = inherited.get(name);
     return {
       name,
+      hasGivenWarmUp: settingsIn([topSettings, settings]).has('warmUp'),
       metrics: metrics ?? original?.metrics ?? topMetrics,
       tolerance: share === undefined ? undefined : reader.percentage(share, `loads.${name}.tolerance`),
       ...(original === undefined

@@ -74,7 +74,7 @@ async function measureAndReport(
   const run = { id: basename(series.folder), name: given.name, startedAt: new Date().toISOString() };
   const commits = plan.loads[0]!.sides.map((side) => sideCommit(side.plan, side.found.reference));
   const deadlineMs = performance.now() + (settings.maxTimeMs ?? Number.POSITIVE_INFINITY);
-  const { found, runsOf } = await assessSuite(series, plan, settings);
+  const { found, cautions: warmUpCautions, runsOf } = await assessSuite(series, plan, settings);
   const report: SuiteReport = {
     ...found,
     run,
@@ -83,7 +83,7 @@ async function measureAndReport(
     sides: found.sides.map((side, at) => ({ ...side, commit: commits[at] })),
     repeat: repeatCommand(command, given),
   };
-  const cautions = [...(given.revisions?.cautions ?? []), ...series.cautions];
+  const cautions = [...(given.revisions?.cautions ?? []), ...series.cautions, ...warmUpCautions];
   if (cautions.length > 0) report.cautions = cautions;
   const wish = series.isInterrupted ? undefined : profileWish(given);
   // Print first, so that a full disk cannot lose results that took long to measure.

@@ -7,23 +7,31 @@ import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
 import { groupPlans, threadsOf } from '../../config/client-groups.js';
 import { isPaced } from '../../load/dispatch-load.js';
 import { mayBeInProcess } from '../../load/in-process.js';
+import { plannedMs } from '../../load/load-plan.js';
 import { SharedThreads } from '../../load/paired/shared-threads.js';
 import { BriefRuns, type StoreQuestions } from '../../run/brief-runs.js';
 import { servedPlan } from '../../run/run-bench.js';
 import { withMaintenance } from '../../run/store-data/inspect-store.js';
 import { canListKeys } from '../../run/store-data/store-data.js';
 import { groupOf } from '../../statistics/metric.js';
+import { pairsMin } from '../../statistics/paired/decide-effect.js';
 import { startStore } from '../../stores/start-store.js';
 import type { StartedStore } from '../../stores/started-store.js';
 import { measurePair, ownThreadsOf, type Pair } from '../paired/measure-pair.js';
 import { PairStalls } from '../paired/pair-stalls.js';
 import { pinStores } from '../paired/pin-pair.js';
+import { noWarmUp, type WarmUp } from '../series/choose-warm-up.js';
+import { findWarmUp } from '../series/find-warm-up.js';
 import type { Series, SeriesRun } from '../series/series.js';
 import { type Isolation, isolateLoad } from './isolate-load.js';
 import { loadDurationMsMin, type SuiteLoad, type SuitePlan } from './plan-suite.js';
+import { warmUpLoadOf } from './warm-up-load.js';
 
-/** A `trial` is as short as possible, and gives no sample. `long` adds a slice as long as all short ones together. */
-type VisitKind = 'trial' | 'short' | 'long';
+/**
+ * A `trial` is as short as possible, and a `warm-up` lasts until the code is compiled. Neither gives a sample. `long` adds a
+ * slice as long as all short ones together.
+ */
+type VisitKind = 'trial' | 'warm-up' | 'short' | 'long';
 
 export interface VisitRequest {
   readonly kind: VisitKind;
@@ -31,6 +39,8 @@ export interface VisitRequest {
   readonly index: number;
   /** Multiplies the load's duration. */
   readonly stretch: number;
+  /** Lengthens the load's warm-up to this time. */
+  readonly warmUpMs?: number;
 }
 
 export type Visit =
@@ -51,10 +61,13 @@ interface LoadedData {
 
 /** A load that has larger versions gets the largest whose preload would take at most this long at the trial's speed. */
 const fillMsMax = 4000;
+/** A rough allowance for preparing one side of a visit. */
+const visitMs = 50;
 
 export class SharedStores {
   /** The product and version of each side, once it is known. */
   readonly versions: (string | null)[] = [];
+  warmUp = noWarmUp;
   readonly #series: Series;
   readonly #signal: AbortSignal;
   readonly #suite: SuitePlan;
@@ -73,6 +86,9 @@ export class SharedStores {
   /** How long the slower side first took to load each set of data. Only data that both sides have held is listed. */
   readonly #fillsMs = new Map<unknown, number>();
   #starts = 0;
+  #warmUpLoad: SuiteLoad | undefined;
+  /** Whether a store or a driver has been started since the last warm-up. */
+  #isCold = true;
 
   /** `signal` must include that of the series. */
   constructor(series: Series, suite: SuitePlan, signal: AbortSignal) {
@@ -85,15 +101,62 @@ export class SharedStores {
     this.#isInProcess = this.#widest.some(({ plan, found }) => mayBeInProcess(plan, found.driver));
   }
 
+  /** Call this between the trial and the first pair. `loads` are those that remain, and `leftMs` is the rest of --max-time. */
+  async findWarmUp(loads: readonly SuiteLoad[], leftMs: number | undefined): Promise<void> {
+    const load = warmUpLoadOf(
+      loads.filter((load) => this.#isolate(load).every(({ kind }) => kind !== 'impossible')),
+    );
+    if (load === undefined) return;
+    const signal = this.#signal;
+    const run: Series['run'] = (side, choices) =>
+      this.#series.run(side, { ...choices, signal, note: () => {} });
+    const pairMs = loads
+      .flatMap(({ sides }) => sides)
+      .reduce((ms, { plan }) => ms + plannedMs(plan) + visitMs, 0);
+    const restarts = new Set(
+      loads.filter((load) => this.#endsProcesses(load)).map((load) => this.#dataOf(load)),
+    );
+    const warmUps = pairsMin * load.sides.length * Math.max(1, restarts.size);
+    const budget = leftMs === undefined ? undefined : { spareMs: leftMs - pairsMin * pairMs, warmUps };
+    this.warmUp = await findWarmUp({ run, note: this.#series.note, signal }, this.runsOf(load), {
+      budget,
+      keepsPace: true,
+    });
+    this.#warmUpLoad = load;
+  }
+
   /** Rejects if a store does not start, or if keys remain in a running one. */
   async visit(load: SuiteLoad, request: VisitRequest): Promise<Visit> {
+    const crash = await this.#makeRoomFor(load);
+    if (crash !== undefined) return crash;
+    if (!this.#isCold || !load.mayWarmUp || this.warmUp.ms === 0) return this.#visit(load, request);
+    // A load that is the last on its processes warms up by itself, and any other would lose the warm-up by ending them.
+    const warmUpLoad = this.#warmUpLoad!;
+    const isAlone = this.#endsProcesses(load) || this.#endsProcesses(warmUpLoad);
+    if (!isAlone) {
+      // If a store fails here, it also fails in the warm-up load's own visit, where the failure is reported.
+      await this.#visit(warmUpLoad, { kind: 'warm-up', index: request.index, stretch: 1 });
+      await this.#makeRoomFor(load);
+    }
+    const warmsItself = isAlone || this.#stores.length === 0;
+    this.#isCold = false;
+    return this.#visit(load, { ...request, warmUpMs: warmsItself ? this.warmUp.ms : 0 });
+  }
+
+  #endsProcesses(load: SuiteLoad): boolean {
+    return this.#isInProcess || this.#isolate(load).some(({ kind }) => kind === 'restart');
+  }
+
+  /** Removes the last load's data unless this load shares it. Resolves with an error if a store has stopped by then. */
+  async #makeRoomFor(load: SuiteLoad): Promise<Visit | undefined> {
+    const last = this.#data?.load;
+    if (last === undefined || this.#shares(last, load)) return undefined;
+    return this.#crashAfterCleanup(`in the cleanup after ${last.name}`);
+  }
+
+  async #visit(load: SuiteLoad, request: VisitRequest): Promise<Visit> {
     const { kind } = request;
     const signal = this.#signal;
-    const last = this.#data?.load;
-    if (last !== undefined && !this.#shares(last, load)) {
-      const crash = await this.#crashAfterCleanup(`in the cleanup after ${last.name}`);
-      if (crash !== undefined) return crash;
-    }
     if (this.#stores.length === 0 && !signal.aborted)
       await this.#start(kind).catch((error: unknown) => {
         if (!signal.aborted) throw error;
@@ -164,6 +227,7 @@ export class SharedStores {
     } finally {
       await Promise.all([this.#stopStores(), ...(this.#ownThreads ?? []).map((threads) => threads.close())]);
       this.#ownThreads = undefined;
+      this.#isCold = true;
     }
   }
 
@@ -212,7 +276,8 @@ export class SharedStores {
     const problems = await Promise.all(
       sides.map((side, at) => (isNeedless(at) ? undefined : side.restore())),
     );
-    await Promise.all(threads.map((own) => own.close()));
+    await Promise.all(threads.map((sideThreads) => sideThreads.close()));
+    if (threads.length > 0) this.#isCold = true;
     if (problems.some(Boolean) || isolations.some(({ kind }) => kind === 'restart')) await this.#stopStores();
     for (const [at, { label, plan }] of load.sides.entries())
       if (problems[at] !== undefined && !startsStore(plan))
@@ -262,6 +327,7 @@ export class SharedStores {
   async #stopStores(): Promise<void> {
     const stores = this.#stores;
     this.#stores = [];
+    if (this.warmUp.isForStore) this.#isCold = true;
     await Promise.all(stores.map((store) => store?.stop()));
   }
 
@@ -277,7 +343,10 @@ export class SharedStores {
   }
 
   async #measure(load: SuiteLoad, request: VisitRequest, data: LoadedData): Promise<Visit> {
-    const sides = this.runsOf(load).map((side) => ({ ...side, plan: timed(side.plan, request) }));
+    const sides = this.runsOf(load).map((side) => ({
+      ...side,
+      plan: timed(side.plan, request, this.warmUp),
+    }));
     const errors = new Map<number, unknown>();
     const run: Series['run'] = (side, choices) => {
       const at = sides.findIndex(({ label }) => label === side.label);
@@ -298,7 +367,10 @@ export class SharedStores {
       skipsPinning: true,
       startsTogether: this.#fillsMs.has(this.#dataOf(load)),
       // A trial's slices must let a store use all of its cores.
-      hasBriefSlices: request.kind !== 'trial' && sides.length > 1 && sides.every(suitsBriefSlices),
+      hasBriefSlices:
+        (request.kind === 'short' || request.kind === 'long') &&
+        sides.length > 1 &&
+        sides.every(suitsBriefSlices),
     });
     return errors.size > 0 ? failedVisit(errors) : pair;
   }
@@ -320,10 +392,12 @@ function upperQuartile(values: readonly number[]): number {
   return values.toSorted((a, b) => b - a)[values.length >> 2] ?? 0;
 }
 
-function timed(plan: BenchPlan, { kind, stretch }: VisitRequest): BenchPlan {
+function timed(plan: BenchPlan, { kind, stretch, warmUpMs = 0 }: VisitRequest, warmUp: WarmUp): BenchPlan {
+  if (kind === 'warm-up') return { ...plan, durationMs: warmUp.ms, warmUpMs: 0 };
   if (kind === 'trial')
     return { ...plan, durationMs: Math.max(loadDurationMsMin, plan.durationMs / 4), warmUpMs: 0 };
-  return { ...plan, durationMs: (kind === 'long' ? 2 : 1) * stretch * plan.durationMs };
+  const durationMs = (kind === 'long' ? 2 : 1) * stretch * plan.durationMs;
+  return { ...plan, durationMs, warmUpMs: Math.max(warmUpMs, plan.warmUpMs) };
 }
 
 /** The subclasses of RkvError, such as a full disk or a changed program, are not the fault of a store. */

@@ -30,6 +30,7 @@ export function analyzeSweep(measured: MeasuredSweep, { strict = false } = {}): 
     ...ranked,
     answer: [...sweepAnswer({ ...ranked, shortfalls }), ...detailsAnswer(measured, shortfalls)],
     cautions: [
+      ...(measured.warmUp?.cautions ?? []),
       ...cautionsOf(measured, cells),
       ...(shortfalls.length === 0 ? unequalMisses(measured, cells) : []),
     ],

@@ -16,6 +16,7 @@ import { commandLine } from './describe-sweep.js';
 import { defaultDuration, defaultRepeats, planSweep, type SweepPlan } from './plan-sweep.js';
 import { newSweep, planText, remainingTurns, resumedSweep, runSweep } from './run-sweep.js';
 import { sweepMarkdown, sweepText } from './sweep-report.js';
+import { withSweepWarmUp } from './sweep-warm-up.js';
 
 interface SweepArguments extends WithSides<RunArguments> {
   vary?: string[] | undefined;
@@ -114,7 +115,11 @@ async function sweep(given: SweepArguments): Promise<number> {
   }
   return runSeries({ kind: 'sweep', given, needs, base, name }, async (series) => {
     series.note(`${planText(plan, start)}. Results go to ${series.folder}`);
-    const result = await runSweep(series, { plan, start, strict, runCharts });
+    const result = await runSweep(series, {
+      ...(await withSweepWarmUp(series, { plan, start })),
+      strict,
+      runCharts,
+    });
     report(result, given);
     return { conclusion: result.conclusion, isComplete: result.runs.length >= plannedRuns(result) };
   });

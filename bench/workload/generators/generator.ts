@@ -96,6 +96,10 @@ export interface KeyGeneratorDefinition extends Definition {
    * re-encodes the keys of a nested generator.
    */
   readonly gives?: 'bytes' | 'converted';
+  /** Set if the generator can return `exhausted` after it has returned keys. */
+  readonly mayRunOut?: (spec: GeneratorSpec) => boolean;
+  /** Set if the keys are meant to be new, although every load starts with the same ones whatever its seed. */
+  readonly countsUp?: boolean;
   create(given: GeneratorArguments, context: GeneratorContext): KeyGenerator;
 }
 

@@ -33,6 +33,8 @@ export {
   createValueGenerators,
   type GeneratorResources,
   keysAre,
+  keysCountUp,
+  keysMayRunOut,
   parseSpec,
   resourcesOf,
 } from './parse-spec.js';

@@ -14,6 +14,7 @@ import { integerKeys } from './key-encoding.js';
  */
 export const sequentialInt: KeyGeneratorDefinition = {
   name: 'sequential_int',
+  mayRunOut: () => true,
   about: '0, 1, ... max-1 in order, the same for every worker; then the worker stops',
   example: ['sequential_int', 100_000],
   forms: [[whole('max', 'how many keys', 1)]],
@@ -54,6 +55,7 @@ function shareOf(given: GeneratorArguments, context: GeneratorContext): { first:
 
 export const partitionedSequentialInt: KeyGeneratorDefinition = {
   name: 'partitioned_sequential_int',
+  mayRunOut: () => true,
   about: 'count keys from start (default 0) in order, divided among the workers; then the worker stops',
   example: ['partitioned_sequential_int', 0, 100_000],
   forms: rangeForms,
@@ -98,6 +100,7 @@ function sequence(first: number, count: number, { progress }: GeneratorContext):
 /** Worker i of W inserts start+i-1, start+i-1+W, and so on. latest_int reads these keys. */
 export const insertSequence: KeyGeneratorDefinition = {
   name: 'insert_sequence',
+  countsUp: true,
   about: 'new keys from start upward, unique across workers',
   example: ['insert_sequence', 100_000],
   forms: [[whole('start', 'the first new key: how many there are already', 0, 2 ** 48)]],

@@ -83,6 +83,7 @@ function writeUuid(random: Random, buffer: Buffer, offset: number): number {
  */
 export const fileLineBin: KeyGeneratorDefinition = {
   name: 'file_line_bin',
+  mayRunOut: ([, , atEnd = 'repeat']) => atEnd !== 'repeat',
   about: 'the lines of a file in order, divided among the workers; atEnd is "repeat" or "stop"',
   example: ['file_line_bin', './keys.txt', 'repeat'],
   gives: 'bytes',
@@ -133,6 +134,7 @@ function fileLines(path: string, content: Buffer): LineIndex {
 
 export const functionKeys: KeyGeneratorDefinition = {
   name: 'function',
+  mayRunOut: () => true,
   about:
     'results of a module’s function: export(workerId, ...parameters) returns (random) => integer, text or bytes; undefined stops the worker',
   example: ['function', './keys.js', 'default', 100],

@@ -14,6 +14,7 @@ import { integerKeys } from './key-encoding.js';
 
 export const memtierSequence: KeyGeneratorDefinition = {
   name: 'memtier_int',
+  mayRunOut: ([, , , , , requests = 0]) => requests !== 0,
   about: 'the keys from min to max in the order of memtier_benchmark’s pattern S or P; written by bench from',
   example: ['memtier_int', 'P', 1, 100_000, 1],
   forms: formsOf(

@@ -1,9 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { testContext } from '../../testing/generator-context.js';
+import { testContext, testRandom } from '../../testing/generator-context.js';
 import { type GeneratorRole, keyGeneratorDefinitions, valueGeneratorDefinitions } from './definitions.js';
-import { describeSpec, type expectationOf, type GeneratorSpec } from './generator.js';
-import { createKeyGenerators, createValueGenerators, parseSpec, resourcesOf } from './parse-spec.js';
+import { describeSpec, exhausted, type expectationOf, type GeneratorSpec } from './generator.js';
+import {
+  createKeyGenerators,
+  createValueGenerators,
+  keysMayRunOut,
+  parseSpec,
+  resourcesOf,
+} from './parse-spec.js';
 
 describe('a generator may be written', () => {
   test.each([
@@ -148,3 +154,21 @@ function tableRow(
     });
   return `| \`${name}\` | ${parameters} | ${about.replaceAll('|', '\\|')} | \`${describeSpec(example)}\` |`;
 }
+
+test.each<[GeneratorSpec]>([
+  [['uniform_int', 10]],
+  [['sequential_int', 10]],
+  [['partitioned_sequential_int', 10]],
+  [['cyclic_int', 0, 10]],
+  [['int_to_str', ['sequential_int', 10]]],
+  [['file_line_bin', 'keys']],
+  [['file_line_bin', 'keys', 'stop']],
+  [['memtier_int', 'S', 1, 10, 1]],
+  [['memtier_int', 'S', 1, 10, 1, 20]],
+])('says whether %j runs out of keys', (spec) => {
+  const [keys] = createKeyGenerators(spec, [testContext({ files: { keys: 'a\nb\n' } })]);
+  const random = testRandom();
+  const next = () =>
+    keys!.kind === 'integer' ? keys!.next(random) : keys!.write(random, Buffer.alloc(99), 0);
+  expect(keysMayRunOut(spec)).toBe(Array.from({ length: 100 }, next).includes(exhausted));
+});

@@ -386,6 +386,24 @@ export function keysAre(spec: GeneratorSpec): 'integers' | 'encoded' | 'bytes' {
   return gives === 'bytes' || inner === undefined || keysAre(inner) === 'bytes' ? 'bytes' : 'encoded';
 }
 
+/** Returns true if a valid specification may have only a limited supply of keys. */
+export function keysMayRunOut(spec: GeneratorSpec): boolean {
+  return anyKeyGenerator(spec, ({ mayRunOut }, nested) => mayRunOut?.(nested));
+}
+
+export function keysCountUp(spec: GeneratorSpec): boolean {
+  return anyKeyGenerator(spec, ({ countsUp }) => countsUp);
+}
+
+function anyKeyGenerator(
+  spec: GeneratorSpec,
+  test: (definition: KeyGeneratorDefinition, spec: GeneratorSpec) => boolean | undefined,
+): boolean {
+  const definition = findDefinition('key', spec[0]) as KeyGeneratorDefinition | undefined;
+  if (definition !== undefined && test(definition, spec)) return true;
+  return spec.some((part) => typeof part === 'object' && anyKeyGenerator(part, test));
+}
+
 /** The files and functions that must be loaded before a generator is created. */
 export interface GeneratorResources {
   files: string[];

@@ -1,0 +1,106 @@
+// Finds once how long the sides of a series must run before their code is compiled. Every side then gets the longest of
+// these warm-ups, so that all have done the same when the measurement begins.
+import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
+import { groupPlans, hasOwnTimetable } from '../../config/client-groups.js';
+import { isPaced } from '../../load/dispatch-load.js';
+import type { PreparedRun } from '../../run/prepare-run.js';
+import { atFullSpeed } from '../../run/warm-up-servers.js';
+import { type GeneratorSpec, keysCountUp, keysMayRunOut } from '../../workload/generators/index.js';
+import { chooseWarmUp, noWarmUp, type TracedPart, type WarmUp } from './choose-warm-up.js';
+import type { Series, SeriesRun } from './series.js';
+import { measuresDriver, traceWarmUp } from './trace-warm-up.js';
+
+interface WarmUpOptions {
+  /** What --max-time leaves for warm-ups. */
+  readonly budget?: WarmUpBudget | undefined;
+  /** Set if the caller can only lengthen the load's own warm-up, and cannot run it at full speed. */
+  readonly keepsPace?: boolean;
+}
+
+interface WarmUpBudget {
+  /** The time limit, less the time that the fewest runs for an answer take without an automatic warm-up. */
+  readonly spareMs: number;
+  /** The number of warm-ups in those runs. */
+  readonly warmUps: number;
+}
+
+/** At a low rate, compiling goes on for minutes, so a long warm-up at that rate would gain little. */
+const warmUpMsMax = { fullSpeed: 30_000, paced: 5000 };
+/** Even without any spare time, a trace of this length shows whether the code is cold. */
+const traceMsMin = 1000;
+
+/** Returns true if the user has not chosen a warm-up, and a longer one would not change what the load does. */
+export function mayWarmUp({ plan, given }: Pick<PreparedRun, 'plan' | 'given'>): boolean {
+  return !given.has('warmUp') && canLengthenWarmUp(plan);
+}
+
+/** The rate of a search changes, so only a warm-up at full speed suits all of its trials. */
+export function mayWarmUpTrials(trial: PreparedRun): boolean {
+  return mayWarmUp(trial) && mayHurry(trial);
+}
+
+export function canLengthenWarmUp(plan: BenchPlan): boolean {
+  if (plan.warmsUntilSteady || hasOwnTimetable(plan) || plan.record) return false;
+  if ((plan.trace ?? plan.agents ?? plan.verify ?? plan.sequentialIntStateDir) !== undefined) return false;
+  return (
+    groupPlans(plan).every(({ delivery }) => delivery === undefined) && !keysOf(plan).some(keysMayRunOut)
+  );
+}
+
+export async function findWarmUp(
+  series: Pick<Series, 'run' | 'note' | 'signal'>,
+  sides: readonly SeriesRun[],
+  { budget, keepsPace = false }: WarmUpOptions = {},
+): Promise<WarmUp> {
+  const hasPace = sides.some(({ plan }) =>
+    groupPlans(plan).every((load) => isPaced(load) || load.operations.length === 0),
+  );
+  const isHurried = hasPace && !keepsPace && sides.every(mayHurry);
+  const usualMs = hasPace && !isHurried ? warmUpMsMax.paced : warmUpMsMax.fullSpeed;
+  // Half of the spare time stays for more runs, which a close result needs.
+  const limitMs = budget ? Math.max(0, Math.min(usualMs, budget.spareMs / 2 / budget.warmUps)) : usualMs;
+  const traced: TracedPart[] = [];
+  for (const side of sides) {
+    const parts = await traceWarmUp(series, isHurried ? { ...side, plan: atFullSpeed(side.plan) } : side, {
+      durationMsMax: Math.max(traceMsMin, 2 * limitMs),
+      // At a fixed pace, a cold driver adds the same to every side's latency, and limits no side's throughput.
+      followsDriver: !hasPace || measuresDriver(side),
+    });
+    const label = side.label ?? 'the store';
+    for (const { kind, curve } of parts)
+      traced.push({
+        kind,
+        curve,
+        name: kind === 'store' || measuresDriver(side) ? label : `the driver of ${label}`,
+      });
+  }
+  if (series.signal.aborted) return noWarmUp;
+  const plannedMs = isHurried ? 0 : sides[0]!.plan.warmUpMs;
+  const { reason, ...warmUp } = chooseWarmUp(traced, {
+    plannedMs,
+    limitMs,
+    isHurried,
+    isShortOfTime: limitMs < usualMs,
+  });
+  if (reason !== undefined) series.note(reason);
+  return warmUp;
+}
+
+export function withWarmUp<Run extends Pick<SeriesRun, 'plan'>>(
+  run: Run,
+  { ms, burst }: Pick<WarmUp, 'ms' | 'burst'>,
+): Run {
+  const warmUpMs = Math.max(ms, run.plan.warmUpMs);
+  return { ...run, plan: { ...run.plan, warmUpMs, ...(burst && { warmUpBurst: burst }) } };
+}
+
+/** A store that rkv did not start must never get more than the user's rate, and new keys must still be new in the run. */
+function mayHurry(side: SeriesRun): boolean {
+  return startsStore(side.plan) && !measuresDriver(side) && !keysOf(side.plan).some(keysCountUp);
+}
+
+function keysOf(plan: BenchPlan): GeneratorSpec[] {
+  return groupPlans(plan).flatMap(({ operations, keyGenerator }) =>
+    operations.map((operation) => operation.keyGenerator ?? keyGenerator),
+  );
+}

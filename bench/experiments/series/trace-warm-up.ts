@@ -1,0 +1,114 @@
+// Starts one side as a run would, and follows its CPU time per operation until that has stopped falling. Only code that is
+// compiled at run time is followed: a store with a just-in-time compiler, and a custom driver.
+import { RkvError } from '../../../platform/rkv-error.js';
+import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
+import { withLoads } from '../../config/client-groups.js';
+import { kindNames } from '../../config/store-table.js';
+import { mayBeInProcess } from '../../load/in-process.js';
+import { type OtherLoad, runBench } from '../../run/run-bench.js';
+import { runWarmUpLoad, succeededIn, type WarmUpContext } from '../../run/warm-up-load.js';
+import { WarmUpCurve } from '../../statistics/index.js';
+import { listeningProcesses } from '../../stores/listening-processes.js';
+import { compilesCode } from '../../stores/probes/compiles-code.js';
+import { ServerUsage } from '../../stores/probes/process-usage.js';
+import type { StartedStore } from '../../stores/started-store.js';
+import type { Series, SeriesRun } from './series.js';
+
+export interface CompiledPart {
+  readonly kind: 'store' | 'driver';
+  readonly curve: WarmUpCurve;
+  readCpuUs(): number;
+}
+
+export interface TraceLimits {
+  readonly durationMsMax: number;
+  readonly followsDriver: boolean;
+}
+
+const windowMs = 100;
+
+/**
+ * Resolves with the parts that will be cold again in the side's next run. A store that was already running stays warm from
+ * now on. A side that does not work has no parts, and its first run then says why.
+ */
+export async function traceWarmUp(
+  series: Pick<Series, 'run' | 'note'>,
+  side: SeriesRun,
+  { durationMsMax, followsDriver }: TraceLimits,
+): Promise<CompiledPart[]> {
+  const { plan, found } = side;
+  const parts = followsDriver && 'path' in found.reference ? [driverPart(side)] : [];
+  if (parts.length === 0 && isKnownNative(plan)) return [];
+  const instead: OtherLoad = {
+    isWanted: (served, store) => {
+      parts.unshift(...storePart(served, store));
+      return parts.length > 0;
+    },
+    run: (context) => {
+      series.note(`Finding the warm-up that ${side.label ?? 'the store'} needs ...`);
+      return follow(context, parts, durationMsMax);
+    },
+  };
+  // Polling would count as the driver's CPU time.
+  const sleeping = { ...side, plan: withLoads(plan, () => ({ busyPoll: false })) };
+  try {
+    await series.run(sleeping, { perform: (options) => runBench({ ...options, instead }) });
+  } catch (error) {
+    // The subclasses of RkvError, such as a full disk or a changed program, are not the fault of a side.
+    if (Object.getPrototypeOf(error) !== RkvError.prototype) throw error;
+    return [];
+  }
+  return parts.filter(
+    ({ kind, curve }) => Number.isFinite(curve.finalUs) && (kind === 'driver' || startsStore(plan)),
+  );
+}
+
+/** Whether the side's result is about its driver, rather than about a server. */
+export function measuresDriver({ plan, found, isClient }: SeriesRun): boolean {
+  return isClient || mayBeInProcess(plan, found.driver);
+}
+
+/** All built-in kinds of stores are native, so rkv does not start one just to look at it. */
+function isKnownNative(plan: BenchPlan): boolean {
+  if (!startsStore(plan)) return storePart(plan, undefined).length === 0;
+  return kindNames.includes(plan.store?.launch?.definition ?? '');
+}
+
+function storePart(plan: BenchPlan, store: StartedStore | undefined): CompiledPart[] {
+  const pids = store?.pids() ?? listeningProcesses(plan.endpoints);
+  if (!compilesCode(pids)) return [];
+  const usage = new ServerUsage();
+  return [{ kind: 'store', curve: new WarmUpCurve(), readCpuUs: () => usage.read(pids)?.cpuUs ?? 0 }];
+}
+
+function driverPart(side: SeriesRun): CompiledPart {
+  const readCpuUs = (): number => {
+    const { user, system } = process.cpuUsage();
+    return user + system;
+  };
+  // Only a comparison of clients gates the driver's CPU time.
+  return { kind: 'driver', curve: new WarmUpCurve({ isPartOfTime: !side.isClient }), readCpuUs };
+}
+
+function follow(
+  context: WarmUpContext,
+  parts: readonly CompiledPart[],
+  durationMsMax: number,
+): Promise<void> {
+  let operations = 0;
+  let startsUs: number[] = [];
+  return runWarmUpLoad(context, {
+    durationMsMax,
+    windowMs,
+    onStart: () => {
+      startsUs = parts.map(({ readCpuUs }) => readCpuUs());
+    },
+    onWindow: (reports) => {
+      operations += succeededIn(reports);
+      const ms = reports[0]!.toMs;
+      for (const [at, { curve, readCpuUs }] of parts.entries())
+        curve.add({ ms, operations, cpuUs: readCpuUs() - startsUs[at]! });
+      return parts.every(({ curve }) => curve.isSteady);
+    },
+  });
+}

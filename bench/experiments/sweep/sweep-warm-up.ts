@@ -1,0 +1,32 @@
+// Gives all runs of a sweep one warm-up, which is found at the first point.
+import type { MeasuredSweep } from '../../../results/sweep.js';
+import { findWarmUp, mayWarmUp, mayWarmUpTrials, withWarmUp } from '../series/find-warm-up.js';
+import type { Series } from '../series/series.js';
+import type { SweepPlan } from './plan-sweep.js';
+
+interface PlannedSweep {
+  readonly plan: SweepPlan;
+  readonly start: MeasuredSweep;
+}
+
+/** A sweep that is resumed after its first run keeps the warm-up that it had, so that its runs stay comparable. */
+export async function withSweepWarmUp(series: Series, { plan, start }: PlannedSweep): Promise<PlannedSweep> {
+  const warmUp = start.runs.length > 0 ? start.warmUp : await warmUpOf(series, { plan, start });
+  if (warmUp === undefined) return { plan, start };
+  const prepare: SweepPlan['prepare'] = async (...cell) => {
+    const run = await plan.prepare(...cell);
+    return mayWarmUp(run) ? withWarmUp(run, warmUp) : run;
+  };
+  // The estimate for a search already allows for the default warm-up of its trials.
+  const plannedMs = plan.plannedMs.map((ms) => (ms === 0 || plan.slo ? ms : ms + warmUp.ms));
+  return { plan: { ...plan, prepare, plannedMs }, start: { ...start, warmUp } };
+}
+
+async function warmUpOf(series: Series, { plan, start }: PlannedSweep): Promise<MeasuredSweep['warmUp']> {
+  const sides = [];
+  for (const [index, { label }] of start.stores.entries())
+    sides.push({ ...(await plan.prepare(0, index)), label });
+  if (!sides.every(plan.slo ? mayWarmUpTrials : mayWarmUp)) return undefined;
+  const { ms, burst, cautions } = await findWarmUp(series, sides);
+  return ms > 0 || burst || cautions.length > 0 ? { ms, burst, cautions: [...cautions] } : undefined;
+}

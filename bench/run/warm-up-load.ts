@@ -1,0 +1,83 @@
+// Runs a plan's load without recording it, until the caller has seen enough.
+import type { BenchPlan } from '../config/bench-plan.js';
+import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
+import type { LoadPlan, WindowReport } from '../load/load-plan.js';
+import { type LoadHost, LoadThreads } from '../load/load-threads.js';
+import { threadPlans } from '../load/thread-plans.js';
+import { unmeasuredPlan } from '../load/unmeasured-plan.js';
+
+export interface WarmUpContext {
+  readonly plan: BenchPlan;
+  readonly driver: LoadPlan['driver'];
+  readonly host: LoadHost;
+  readonly signal: AbortSignal;
+}
+
+interface WarmUpWatch {
+  readonly durationMsMax: number;
+  readonly windowMs: number;
+  /** Ends the load after about this many operations, of which every thread gets an equal share. */
+  readonly operations?: number;
+  /** Called when the sessions are open, just before the first operation. */
+  onStart?(): void;
+  /** Gets the reports of all threads for each whole window. Returns true to end the load. */
+  onWindow?(reports: readonly WindowReport[]): boolean;
+}
+
+export async function runWarmUpLoad(
+  { plan, driver, host, signal }: WarmUpContext,
+  watch: WarmUpWatch,
+): Promise<void> {
+  const sending = threadPlans(plan, driver).filter(({ role }) => !role?.isIdle);
+  const perThread = Math.ceil((watch.operations ?? Number.POSITIVE_INFINITY) / sending.length);
+  const plans = sending.map((thread) => ({
+    ...warmUpPlan(thread, watch),
+    operationsMax: perThread * thread.threads,
+  }));
+  const windows = new Map<number, WindowReport[]>();
+  const threads = new LoadThreads({
+    plans,
+    host,
+    events: {
+      onWindow: (_thread, report) => {
+        // The last window is partial.
+        if (report.isLast) return;
+        const reports = [...(windows.get(report.index) ?? []), report];
+        windows.set(report.index, reports);
+        if (reports.length < plans.length) return;
+        windows.delete(report.index);
+        if (watch.onWindow?.(reports)) threads.stop();
+      },
+      onSamples: () => {},
+    },
+  });
+  const stop = (): void => threads.stop();
+  try {
+    if (plans.length === 0 || !(await openInTime(threads, signal))) return;
+    signal.addEventListener('abort', stop, { once: true });
+    threads.start();
+    watch.onStart?.();
+    await finishInTime(threads, { signal });
+  } finally {
+    signal.removeEventListener('abort', stop);
+    await terminateInTime(threads);
+  }
+}
+
+export function succeededIn(reports: readonly WindowReport[]): number {
+  return reports.flatMap(({ measured }) => measured.operations).reduce((sum, { ok }) => sum + ok, 0);
+}
+
+function warmUpPlan(plan: LoadPlan, { durationMsMax, windowMs }: WarmUpWatch): LoadPlan {
+  // The values of a verified run need their header, or the run would find foreign ones.
+  const { mode, order, outcomes, verify } = plan;
+  return {
+    ...unmeasuredPlan(plan),
+    mode,
+    order,
+    outcomes,
+    verify,
+    durationMs: durationMsMax,
+    reportIntervalMs: windowMs,
+  };
+}
