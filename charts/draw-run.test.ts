@@ -187,10 +187,17 @@ describe('drawLatency and drawThroughput', () => {
     }
   });
 
-  it('report a missing file', async () => {
-    const csvPath = join(directory, 'put_latencies.csv');
+  it.each([
+    ['put_latencies.csv', 'no such file; the folder has get-own-puts_latencies.csv, get_latencies.csv'],
+    ['put_single.csv', 'no such file; the folder has get-own-puts_latencies.csv, get_latencies.csv'],
+    [
+      'get_single.csv',
+      'no such file, because only a run with --raw writes it; use get_latencies.csv, or repeat the run with --raw',
+    ],
+  ])('say what to use instead of a missing %s', async (name, problem) => {
+    const csvPath = join(directory, name);
     await expect(drawLatency(csvPath, join(directory, 'x.png'), 'put')).rejects.toThrow(
-      `${csvPath}: no such file`,
+      `${csvPath}: ${problem}`,
     );
   });
 });

@@ -108,7 +108,7 @@ interface OperationTables {
 export async function readOperationTables(csvPath: string): Promise<OperationTables> {
   const folder = await openFolder(dirname(csvPath));
   const name = basename(csvPath);
-  if (!folder.names.includes(name)) throw new RunFileError({ path: csvPath }, 'no such file');
+  if (!folder.names.includes(name)) throw new RunFileError({ path: csvPath }, missingTable(name, folder));
   const results = (await folder.read('results.json', readResults)) ?? null;
   // An error is ignored here, because `readLatencies` below reports why the file cannot be opened.
   const samples = (await isSampleFile(csvPath).catch(() => false))
@@ -130,6 +130,15 @@ export async function readOperationTables(csvPath: string): Promise<OperationTab
     ...(violations && { violations }),
     results,
   };
+}
+
+/** Says why the folder lacks an operation's file, and which file to use instead. */
+function missingTable(name: string, { names }: Folder): string {
+  const latencies = name.replace(/_single\.csv$/, latenciesSuffix);
+  if (names.includes(latencies))
+    return `no such file, because only a run with --raw writes it; use ${latencies}, or repeat the run with --raw`;
+  const tables = names.filter((other) => other.endsWith(latenciesSuffix) || other.endsWith('_single.csv'));
+  return tables.length === 0 ? 'no such file' : `no such file; the folder has ${tables.sort().join(', ')}`;
 }
 
 interface Folder {
