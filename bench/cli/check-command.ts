@@ -116,7 +116,7 @@ function loadRows(plan: GroupPlan): Row[] {
     ['keys', describeSpec(plan.keyGenerator)],
     ['values', describeSpec(plan.valueGenerator)],
     ['ttl', ...(plan.ttlMs === undefined ? [] : [formatDurationMs(plan.ttlMs)])],
-    ['loaded first', ...(preload === undefined ? [] : [describeSpec(preload.keyGenerator)])],
+    ['preload', ...(preload === undefined ? [] : [describeSpec(preload.keyGenerator)])],
     [
       'key prefix',
       ...(keyPrefix === undefined

@@ -373,11 +373,11 @@ export function preloadProblems(
   if (command === undefined && driver.operations !== undefined && !driver.operations.includes('put')) {
     problems.push({
       path: 'preload',
-      message: `driver "${driver.name}" has no put, so nothing can be loaded`,
+      message: `driver "${driver.name}" has no put, so nothing can be preloaded`,
     });
   }
   if (driver.forgetsAtClose === true) {
-    const message = `driver "${driver.name}" loses all records when its sessions close, so nothing can be loaded before the run`;
+    const message = `driver "${driver.name}" loses all records when its sessions close, so nothing can be preloaded`;
     problems.push({ path: 'preload', message });
   }
   if (!endsByItself(keyGenerator)) {

@@ -180,7 +180,7 @@ function keysOfCommand(uses: readonly KeyUse[], load: Load): GeneratorSpec | str
 
 function everyKey(uses: readonly { keyGenerator: GeneratorSpec }[]): GeneratorSpec | string {
   const generators = uses.map(({ keyGenerator }) => keyGenerator);
-  const advice = 'specify the keys to load, for example partitioned_sequential_int:100000';
+  const advice = 'specify the keys to preload, for example partitioned_sequential_int:100000';
   const endless = generators.find((one) => everyKeyOf(one) === undefined);
   if (endless !== undefined) return `cannot enumerate the keys of ${describeSpec(endless)}; ${advice}`;
   const shown = [...new Set(generators.map((one) => describeSpec(one)))].join(' and ');

@@ -10,7 +10,7 @@ export const suiteFlags = {
     type: 'string',
     requiresArg: true,
     group: 'Suite:',
-    describe: 'Measure many named loads: kv (any driver), redis, or a file',
+    describe: 'Measure a list of named loads: kv (for any driver), redis, or a suite file',
   },
   load: {
     type: 'string',

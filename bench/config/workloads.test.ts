@@ -43,7 +43,7 @@ describe('YCSB', () => {
     });
   });
 
-  test('e is rejected where there is no scan, and every one where nothing can be loaded', () => {
+  test('e is rejected where there is no scan, and every one where nothing can be preloaded', () => {
     expect(() => resolveBenchPlan(memoryDriver, workloadConfig('ycsb-e'))).toThrow(
       /driver "memory" has no operation "scan"/,
     );

@@ -63,7 +63,7 @@ const flags = {
   tracking: {
     names: ['--enable-tracking'],
     refused:
-      'rkv does not enable client tracking, which adds server load; remove the flag from both tools to compare them',
+      'rkv does not enable client tracking, which costs the server CPU time; remove the flag from both tools to compare them',
   },
   sequential: bare('--sequential'),
   functions: { names: ['--num-functions', '--num-keys-in-fcall'], takes: 'value', refused: noFunctions },

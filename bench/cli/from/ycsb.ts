@@ -174,7 +174,7 @@ class CoreWorkload {
     const loaded = Math.min(this.#fromFirst(records), this.number('insertcount', records));
     const preloaded = this.#first === 0 ? records : loaded;
     this.notes.push(
-      'rkv stores a record as one value, so it loads the records first, and reads and updates whole records. YCSB stores separate fields and updates one of them by default.',
+      'rkv stores a record as one value, so it preloads the records, and reads and updates whole records. YCSB stores separate fields and updates one of them by default.',
     );
     if (operations === 0 && seconds === 0)
       this.notes.push(

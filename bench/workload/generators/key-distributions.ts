@@ -250,16 +250,16 @@ function scrambledDraw(space: number, exponent: number): DrawInteger {
 const latestGrowth = 1 / 1000;
 
 /**
- * A Zipf distribution in which the newest key is the most popular. It covers the loaded keys and the keys
+ * A Zipf distribution in which the newest key is the most popular. It covers the preloaded keys and the keys
  * that this worker inserted with insert_sequence. YCSB instead counts the inserts of all threads, which makes
  * one thread's reads depend on the speed of the other threads.
  */
 export const latestInt: KeyGeneratorDefinition = {
   name: 'latest_int',
   aliases: ['latest'],
-  about: 'the loaded keys (0 to count-1) and the worker’s inserts by Zipf’s law, favoring the newest',
+  about: 'the preloaded keys (0 to count-1) and the worker’s inserts by Zipf’s law, favoring the newest',
   example: ['latest_int', 100_000],
-  forms: formsOf([whole('count', 'how many keys were loaded', 1, 2 ** 48)], theta),
+  forms: formsOf([whole('count', 'how many keys were preloaded', 1, 2 ** 48)], theta),
   create: (given, { workerId, workers, inserted }) => {
     const loaded = given.number('count');
     const theta = given.number('theta', 0.99);
@@ -285,7 +285,7 @@ function insertedKey(
   return loaded + workerId - 1 + workers * index;
 }
 
-/** Maps a rank to a key, from newest to oldest: first the worker's own inserts, then the loaded keys. */
+/** Maps a rank to a key, from newest to oldest: first the worker's own inserts, then the preloaded keys. */
 function newestKey(
   rank: number,
   { loaded, own, ...worker }: { loaded: number; own: number; workerId: number; workers: number },
@@ -302,7 +302,7 @@ export const latestExponentialInt: KeyGeneratorDefinition = {
   about:
     'like latest_int, but exponential: the newest fraction of the keys gets percentile percent of the requests',
   example: ['latest_exponential_int', 100_000, 95, 0.8571428571],
-  forms: exponentialForms('how many keys were loaded', 2 ** 48),
+  forms: exponentialForms('how many keys were preloaded', 2 ** 48),
   create: (given, { workerId, workers, inserted }) => {
     const loaded = given.number('count');
     const drawRank = exponentialDraw(given);

@@ -15,7 +15,7 @@ import { checkSlicesPool } from './random-bin.js';
 
 export const fixedBin: ValueGeneratorDefinition = {
   name: 'fixed_bin',
-  about: 'a slice of size bytes from the random pool, or byte repeated size times',
+  about: 'size bytes from the random pool, or byte repeated size times',
   example: ['fixed_bin', 100],
   forms: formsOf(
     [whole('size', 'in bytes', 0, valueBytesLimit)],

@@ -153,7 +153,7 @@ function sizeHistogramProblem({ sizes, weights }: SizeHistogram): string | undef
  */
 export const blobFile: ValueGeneratorDefinition = {
   name: 'blob_file',
-  about: 'slices of a file, with the sizes of another generator',
+  about: 'pieces of a file, with the sizes of another generator',
   example: ['blob_file', './sample.json', ['fixed_bin', 1000]],
   forms: [[file('path', 'the file'), values('of', 'the generator that sets the sizes')]],
   check: checkSlicesPool,
