@@ -53,8 +53,8 @@ async function readSide(folder: string): Promise<StoredSide> {
 }
 
 /**
- * Labels the sides with the first of these that is unique: run names (if each side is a single run), folder
- * names, or folder paths.
+ * Labels the sides with the first kind of name that tells them all apart: run names (if each side is a single
+ * run), folder names, or folder paths.
  */
 function withDistinctLabels(sides: readonly StoredSide[], folders: readonly string[]): readonly StoredSide[] {
   const names = sides.flatMap(({ runs }) => (runs.length === 1 ? (runs[0]!.run.name ?? []) : []));

@@ -27,11 +27,13 @@ export interface CompareArguments extends WithSides<RunArguments>, ProfileArgume
 }
 
 export interface ComparedSide extends SideSpec {
-  /** Set if the store is a command line that runs in another folder than rkv. */
+  /** Set if the store is a command line that does not run in rkv's working directory. */
   readonly command?: PlannedLaunch['command'] | undefined;
 }
 
-/** The sides that `--base` makes of the one `--store` or `--driver`, which stay in the command line as they were written. */
+/**
+ * The sides that `--base` derives from a single `--store` or `--driver`. The flags themselves stay unchanged.
+ */
 export interface Revisions {
   readonly sides: readonly ComparedSide[];
   /** Warnings that belong in the report. */
@@ -43,7 +45,7 @@ export type CompareLine = Partial<CompareArguments> & { revisions?: Revisions | 
 export const defaultConfidence = '0.95';
 const methods = ['slices', 'runs'] as const;
 
-/** An undefined setting was not given. */
+/** A setting is undefined if the user did not give it. */
 export interface CompareSettings {
   readonly method: (typeof methods)[number] | undefined;
   readonly metrics: readonly Metric[] | undefined;
@@ -51,21 +53,27 @@ export interface CompareSettings {
   readonly noisePairs: number | undefined;
   readonly maxTimeMs: number | undefined;
   readonly confidence: number;
-  /** The plain tolerance. */
+  /** The tolerance that was given without a name, as in `--tolerance 5%`. */
   readonly tolerance: number | undefined;
-  /** Only a suite has more than the plain one. */
+  /** All tolerances. Only a suite can also have an overall tolerance, and tolerances for named loads. */
   readonly tolerances: Tolerances;
   readonly strict: boolean;
 }
 
-/** The flags of `bench run` that do not describe the load, and that a comparison follows. */
+/** The flags of `bench run` that do not describe the load, and that also apply to a comparison. */
 const outputFlags: readonly FlagName[] = ['charts', 'json', 'quiet', 'strict', 'junit'];
-/** A comparison would ignore the output of these. */
+/**
+ * These flags of `bench run` are refused, because a comparison would not produce the output that they ask
+ * for.
+ */
 export const refusedFlags = flagNames.filter(
   (name) => flagOf(name).key === null && name !== 'config' && !outputFlags.includes(name),
 );
 
-/** `paths` are the sides that are files or folders. URLs become `--store`. Throws a ConfigurationError. */
+/**
+ * Returns the settings and `paths`, the sides that are files or folders. Sides that are URLs become values of
+ * `--store`. Throws a ConfigurationError if the command line is invalid.
+ */
 export function readCompareLine(written: CompareLine): {
   given: CompareLine;
   paths: string[];

@@ -1,4 +1,4 @@
-// Words the outcome of a measured comparison as one sentence that answers "did it get slower?".
+// Summarizes the outcome of a measured comparison as one sentence that answers "did it get slower?".
 
 import type { Check } from '../../../results/checks.js';
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
@@ -12,7 +12,10 @@ interface Row extends MetricComparison {
   readonly label: string;
 }
 
-/** Adds the notes, and replaces the headline, unless the outcome is due to something other than the size of an effect. */
+/**
+ * Adds the notes on the method, and replaces the headline with the answer. The headline stays if something
+ * other than the size of an effect decided the outcome.
+ */
 export function withAnswer(comparison: Comparison): Comparison {
   const { conclusion } = comparison;
   const answer = answerOf(comparison);

@@ -1,4 +1,4 @@
-// Chooses the metrics that decide a comparison, and those that it only reports.
+// Chooses the metrics that decide a comparison, and the metrics that are only reported.
 import { isLatency } from '../../../results/metrics.js';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import { groupsOf } from '../../config/client-groups.js';
@@ -17,15 +17,16 @@ const p99 = wholeRunMetric('p99');
 const storeCpu = wholeRunMetric('store_cpu_us_per_op');
 const clientCpu = wholeRunMetric('client_cpu_us_per_op');
 
-/** The default for run folders and configuration files. */
+/** The default metrics when the sides are run folders or configuration files. */
 export const classicMetrics: readonly Metric[] = [rate, p50, p99];
 
 /** What differs between the sides. */
 export type Subject = 'stores' | 'clients' | 'both';
 
 /**
- * Without `requested` metrics, the gate has those that a short comparison can decide: throughput, or p50 if the load
- * sets the pace, the subject's CPU time if it is known, and the p50 of deliveries. The tail is too noisy, and is reported.
+ * Without `requested` metrics, the gate has the metrics that a short comparison can decide: throughput (or
+ * p50 if the load is paced), the subject's CPU time if it is measured, and the p50 of deliveries. Tail
+ * latency is too noisy to gate on, so it is only reported.
  */
 export function chooseGate(
   requested: readonly Metric[] | undefined,

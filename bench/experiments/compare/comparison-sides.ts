@@ -27,10 +27,13 @@ export interface PlannedSide extends PreparedRun {
   readonly isClient: boolean;
 }
 
-/** A comparison has subfolders of these names besides those of its sides. */
+/** The subfolders that a comparison creates for itself. No side's folder may have one of these names. */
 export const ownFolders = { noise: 'noise', abandoned: 'abandoned-slices' } as const;
 
-/** Plans one side for each file or, without files, for each `--store` and `--driver`. The other flags apply to all sides. `load` replaces `--config`. */
+/**
+ * Plans one side for each file or, without files, for each `--store` and `--driver`. The other flags apply to
+ * all sides. If `load` is given, it replaces the file of `--config`.
+ */
 export async function planSides(
   files: readonly string[],
   { driver, revisions, ...shared }: CompareLine,

@@ -1,4 +1,4 @@
-// Renders a comparison for the terminal, and words the notes on its method.
+// Renders a comparison for the terminal, and writes the notes on its method.
 
 import { describeComparison, unmetChecks } from '../../../charts/comparison-report.js';
 import { levelText } from '../../../charts/describe-comparison.js';

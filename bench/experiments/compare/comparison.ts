@@ -22,7 +22,7 @@ export type Design = 'pairs' | 'groups' | 'single';
 
 /**
  * - better, worse: the difference is statistically significant.
- * - no difference seen: it is not, and any difference is probably smaller than `bound`.
+ * - no difference seen: the difference is not significant, and is probably smaller than `bound`.
  * - unknown: the runs cannot tell, for example because each side has only one.
  */
 export type Finding = 'better' | 'worse' | 'no difference seen' | 'unknown';
@@ -49,18 +49,19 @@ export interface MetricComparison {
   readonly reason: string;
   /** False if the metric is only reported, so that its outcome is not part of the conclusion. */
   readonly isGated?: false;
-  /** In slices: the effect in long slices, against which the effect in short ones is checked. */
+  /** The effect in long slices, against which the effect in short slices is checked. */
   readonly longEffect?: number | undefined;
   /**
-   * In slices: the change of throughput without the time that the machine took from the sides, if the outcome follows
-   * from it, and not from the measured change too. All other numbers are as measured.
+   * The change in throughput after the machine's delays are subtracted from both sides. It is set only for
+   * slices, and only if the measured change alone would not give the same outcome. All other numbers are as
+   * measured.
    */
   readonly undisturbed?: { readonly effect: number; readonly interval: Interval } | undefined;
-  /** In slices: set if the time ran out. Each number is null if it is unknown. */
+  /** Set if a comparison in slices ran out of time before deciding this metric. Unknown numbers are null. */
   readonly undecided?: {
     /** The smallest tolerance that this measurement would have passed. */
     readonly tolerancePassed: number | null;
-    /** An estimate of the time in all that the requested tolerance needs. */
+    /** An estimate of the total time that a decision at the requested tolerance would take. */
     readonly secondsNeeded: number | null;
   };
   /** Set if the metric regressed beyond the tolerance, but a flaw of the runs could have caused that. */
@@ -101,7 +102,10 @@ interface SliceFacts {
   readonly longSliceMs: number;
   /** The number of pairs that also had long slices. */
   readonly longPairs: number;
-  /** Whether rkv started new processes for every pair. Otherwise the result holds only for the running ones. */
+  /**
+   * Whether rkv started new processes for every pair. Otherwise the result holds only for the processes that
+   * were running.
+   */
   readonly areFresh: boolean;
   /** Whether the CPU time that the stores used between their slices was measured. */
   readonly seesProcesses: boolean;
@@ -110,7 +114,7 @@ interface SliceFacts {
 export interface OwnCost {
   /** A load thread's mean time per operation for each side, including rkv's part. */
   readonly totalNs: readonly number[];
-  /** Null if the runs were too short to measure it. */
+  /** rkv's part of the time per operation, or null if the runs were too short to measure it. */
   readonly ownNs: number | null;
 }
 
@@ -136,7 +140,7 @@ export interface Comparison {
   /** Sentences about the method, for report.html. */
   readonly notes?: readonly string[];
   readonly conclusion: Conclusion;
-  /** Made after the conclusion, if `--profile` was given. */
+  /** The profiles that `--profile` asked for. They are recorded after the conclusion is reached. */
   readonly profiles?: readonly Profile[];
 }
 

@@ -26,7 +26,10 @@ interface RunRules extends ComparisonRules {
   withinRuns(metric: Metric): Interval;
 }
 
-/** Returns the estimator of `b` against the baseline `a`. The metrics of one call share the error rate. */
+/**
+ * Returns the estimator of `b` against the baseline `a`. The metrics of one call share the false positive
+ * rate.
+ */
 export function runsEstimator(a: Side, b: Side, rules: RunRules): Estimator {
   const { design, confidence } = rules;
   const cost = ownCostOf([a.runs, b.runs]);
@@ -85,9 +88,9 @@ export function tooFewText(needed: number, design: ComparisonRules['design']): s
 function matchesHistograms(results: Results, metric: Metric): boolean {
   const { operation, time, statistic } = metric;
   if (!isLatency(statistic)) return true;
-  const own = statisticsOf(results, operation);
-  if (own === undefined || isLowerBound(own, metric)) return false;
-  const successful = successfulLatency(own, time, statistic);
+  const statistics = statisticsOf(results, operation);
+  if (statistics === undefined || isLowerBound(statistics, metric)) return false;
+  const successful = successfulLatency(statistics, time, statistic);
   return Math.abs(Number(metricValue(results, metric)) / Number(successful) - 1) < 0.01;
 }
 
@@ -98,8 +101,8 @@ function matchesHistograms(results: Results, metric: Metric): boolean {
 function logarithms(a: Side, b: Side, metric: Metric, isPaired: boolean): [number[], number[]] {
   const left = a.runs.map((run) => logarithmOf(run, metric));
   const right = b.runs.map((run) => logarithmOf(run, metric));
-  const usable = (own: number[], other: number[]): number[] =>
-    own.filter((value, pair) => Number.isFinite(value) && (!isPaired || Number.isFinite(other[pair])));
+  const usable = (values: number[], other: number[]): number[] =>
+    values.filter((value, pair) => Number.isFinite(value) && (!isPaired || Number.isFinite(other[pair])));
   return [usable(left, right), usable(right, left)];
 }
 

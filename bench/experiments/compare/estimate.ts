@@ -1,4 +1,5 @@
-// What an estimator tells the judge. Whole runs and slices need different statistics, but get the same judgement.
+// Defines the estimates that `judgeSide` takes. Whole runs and slices need different statistics, but are
+// judged by the same rules.
 import type { Results } from '../../../results/schema.js';
 import { comparableValue, type Metric, metricValue } from '../../statistics/index.js';
 import type { MetricComparison, Side } from './comparison.js';
@@ -19,7 +20,7 @@ export interface Estimate {
     /** The method may misjudge this store. */
     readonly ofMethod?: string | undefined;
   };
-  /** What would decide an open metric, as text or as numbers. */
+  /** Says what would decide an open metric. `advice` says it in words, and `undecided` in numbers. */
   readonly advice?: string;
   readonly undecided?: MetricComparison['undecided'];
 }

@@ -1,5 +1,6 @@
-// Judges one side against its baseline, without side effects. Whole runs, slices and every load of a suite come here, and
-// differ only in their estimator. Every metric, error rate and flaw becomes one check, so nothing passes without evidence.
+// Judges one side against its baseline, without side effects. Whole runs, slices and the loads of a suite are
+// all judged here, and differ only in their estimator. Every metric, error rate and flaw becomes one check,
+// so nothing passes without evidence.
 import { ExitCode } from '../../../platform/exit-codes.js';
 import type { Check } from '../../../results/checks.js';
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
@@ -20,17 +21,26 @@ export interface SideRules extends ComparisonRules {
   readonly reported?: readonly Metric[] | undefined;
   /** The confidence of the tests of error rates, if it is not `confidence`. */
   readonly errorConfidence?: number;
-  /** The confidence of the search for regressions outside the gate. All sides or loads share its error rate. */
+  /**
+   * The confidence of the search for regressions outside the gate. All sides or loads share its false
+   * positive rate.
+   */
   readonly ungatedConfidence: number;
 }
 
 export interface JudgedSide {
   readonly rows: readonly MetricComparison[];
-  /** The checks that do not depend on speed: those of the runs, and whether both sides did the same work. */
+  /**
+   * The checks that do not depend on speed: the checks of the single runs, and whether both sides did the
+   * same work.
+   */
   readonly outright: readonly Check[];
   /** One check for each gated metric, and for each error rate. */
   readonly gate: readonly Check[];
-  /** A failed check that is not required for everything outside the gate that is clearly worse. */
+  /**
+   * One check for each metric outside the gate that is clearly worse. These checks have failed, but are not
+   * required.
+   */
   readonly ungated: readonly Check[];
 }
 
@@ -44,8 +54,8 @@ export function judgeSide(base: Side, side: Side, estimator: Estimator, rules: S
   const requested = gated.map(({ name }) => name);
   const names = new Set([...requested, 'errors', ...gatedRows.map(({ metric }) => metric)]);
   const gate = [...names].map((name) => {
-    const metric = gated.find((one) => one.name === name);
-    const row = gatedRows.find((one) => one.metric === name);
+    const metric = gated.find((candidate) => candidate.name === name);
+    const row = gatedRows.find((gatedRow) => gatedRow.metric === name);
     return required({
       name: `${name} of ${side.label}`,
       outcome: row?.outcome ?? 'inconclusive',
@@ -57,12 +67,12 @@ export function judgeSide(base: Side, side: Side, estimator: Estimator, rules: S
   // An error rate that nobody asked for is listed only if there were errors.
   const listed = gatedRows.filter((row) => requested.includes(row.metric) || row.a + row.b > 0);
   const position = ({ metric }: MetricComparison): number => [...requested, metric].indexOf(metric);
-  // Whatever else is worse in a side that fails is mostly a consequence.
+  // If a gated metric has failed, other regressions are mostly its consequences, so they are not listed.
   const hasFailed = gatedRows.some(({ outcome }) => outcome === 'failed');
   const details = { reference: base.runs.map(detailsOf), side: side.runs.map(detailsOf), label: side.label };
   return {
     rows: [
-      ...listed.sort((one, other) => position(one) - position(other)),
+      ...listed.sort((row, other) => position(row) - position(other)),
       ...rowsOf(reported).map((row) => ({ ...row, isGated: false as const })),
     ],
     outright: outrightChecks(base, side, gated),
@@ -71,7 +81,10 @@ export function judgeSide(base: Side, side: Side, estimator: Estimator, rules: S
   };
 }
 
-/** Turns an interval into an outcome. A flaw of the runs blocks an outcome only if it could have produced it. */
+/**
+ * Turns an interval into an outcome. A flaw of the runs blocks an outcome only if the flaw could have caused
+ * that outcome.
+ */
 function rowOf(
   { metric, row: measured, state, margins, doubt, advice, undecided }: Estimate,
   [base, side]: readonly [Side, Side],
@@ -138,7 +151,10 @@ export function outrightChecks(a: Side, b: Side, gated: readonly Metric[]): Chec
   ];
 }
 
-/** Says how `b` returned less than `a`. A gate on the hit ratio leaves the misses to its tolerance. */
+/**
+ * Says how side `b` returned less data than side `a`, or returns undefined. If the hit ratio is gated, misses
+ * do not count here, because the tolerance of that metric applies to them.
+ */
 function shortfallOf(a: Side, b: Side, gated: readonly Metric[]): string | undefined {
   const allowsMisses = gated.some(({ statistic }) => statistic === 'hit_ratio');
   const less = lessWork(a.runs.map(workOf), b.runs.map(workOf), { allowsMisses });

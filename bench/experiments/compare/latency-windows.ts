@@ -42,7 +42,7 @@ export async function readLatencyWindows(
       const wanted = seriesOf(tag, series);
       const [begin, seconds] = [Number(start), Number(length)];
       if (wanted.length === 0 || begin < from || begin + seconds > to) continue;
-      for (const one of wanted) one.add(begin, seconds, encoded!);
+      for (const windows of wanted) windows.add(begin, seconds, encoded!);
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;

@@ -7,7 +7,10 @@ import { logarithmOf } from './estimate.js';
 /** The probability of detecting a difference of `NoiseFloor.visible`. */
 const power = 0.8;
 
-/** Takes runs of one configuration, in which runs 2i and 2i + 1 form a pair. It needs at least two pairs. */
+/**
+ * Estimates the noise from runs of one configuration, in which runs 2i and 2i + 1 form a pair. At least two
+ * pairs are needed.
+ */
 export function noiseFloor(
   runs: readonly Results[],
   metrics: readonly Metric[],

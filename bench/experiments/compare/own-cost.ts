@@ -1,16 +1,22 @@
-// An in-process store shares its thread with rkv, whose own time per operation dilutes a difference between two
-// stores. The tolerance is meant for the store's part of that time, so the measured total gets a smaller one.
+// An in-process store shares its thread with rkv, whose own time per operation dilutes a difference between
+// two stores. The tolerance is meant for the store's part of that time, so the measured total gets a smaller
+// tolerance.
 import { isLatency } from '../../../results/metrics.js';
 import type { Results } from '../../../results/schema.js';
 import { type Metric, mean } from '../../statistics/index.js';
 import { defaultMargin, type OwnCost } from './comparison.js';
 
-/** Stands in for a cost that was not measured. It is several times the usual one. */
+/** rkv's assumed time per operation if it was not measured. The value is several times the usual cost. */
 const ownNsMax = 3000;
-/** rkv's cost is only an estimate, so it lowers the limit for a failure to no less than this share. */
+/**
+ * rkv's cost is only an estimate, so the limit for a failure never drops below this share of the tolerance.
+ */
 const failingShareMin = 0.5;
 
-/** Returns undefined unless the baseline is in-process, and runs at full speed. */
+/**
+ * Returns the time per operation of each side, and rkv's part of it. Returns undefined unless the baseline is
+ * an in-process store that runs at full speed.
+ */
 export function ownCostOf(sides: readonly (readonly Results[])[]): OwnCost | undefined {
   const isDiluted = ({ inProcess, config, total }: Results): boolean =>
     inProcess !== undefined && config.mode === 'max' && !config.thinkTime && total.ok > 0;

@@ -39,7 +39,8 @@ export function settingDifferences(a: readonly Results[], b: readonly Results[])
   const runs = [...a, ...b];
   const differences = (settings: readonly Setting[]): string[] =>
     settings.flatMap((setting) => describeDifference(setting, a, b) ?? []);
-  // A later group differs as a consequence of an earlier one, so only the first difference is a setting of its own.
+  // Returns the differences of the first group of settings that has any. Later groups differ only as a
+  // consequence.
   const firstOf = (...groups: (readonly Setting[])[]): string[] =>
     groups.map(differences).find((found) => found.length > 0) ?? [];
   const hasOneDriver = new Set(runs.map(({ config }) => config.driver)).size === 1;
@@ -53,7 +54,7 @@ export function settingDifferences(a: readonly Results[], b: readonly Results[])
   ];
 }
 
-/** A commit is no setting, so it never counts as something that could confound a comparison. */
+/** Commits are listed separately from settings, because a different commit does not confound a comparison. */
 export function commitDifferences(a: readonly Results[], b: readonly Results[]): string[] {
   const value = ({ versions }: Results) => versions.commit?.replace(/^(\w{7})\w+/, '$1') ?? 'none';
   return [describeDifference({ name: 'commit', value }, a, b) ?? []].flat();
@@ -75,7 +76,7 @@ function describeDifference({ name, value, text }: Setting, a: readonly Results[
     [...new Set(runs.map(describe))].sort().join(' or ');
   const asJson = (run: Results): string => JSON.stringify(value(run));
   if (distinct(a, asJson) === distinct(b, asJson)) return undefined;
-  if (text === undefined && values.some((one) => typeof one === 'object')) return name;
+  if (text === undefined && values.some((setting) => typeof setting === 'object')) return name;
   const asText = (run: Results): string => text?.(run.config) ?? String(value(run));
   const [left, right] = [distinct(a, asText), distinct(b, asText)];
   return left === right ? name : `${name} (${left} and ${right})`;

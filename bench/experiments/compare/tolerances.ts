@@ -1,5 +1,6 @@
-// The regressions that a comparison accepts. A plain `5%` holds for every load. In a suite, `overall=2%` limits the mean
-// over the loads, and `NAME=25%` holds for the loads that match.
+// Parses the tolerances, which are the regressions that a comparison accepts. A plain `5%` applies to every
+// load. In a suite, `overall=2%` limits the mean over the loads, and `NAME=25%` applies to the loads whose
+// names match.
 import { oneLine } from '../../../results/format.js';
 import type { ArgumentReader } from '../read-arguments.js';
 
@@ -9,11 +10,11 @@ const overallName = 'overall';
 export interface Tolerances {
   readonly plain?: number | undefined;
   readonly overall?: number | undefined;
-  /** In the order given. Of several patterns that match a load, the last one holds. */
+  /** The patterns are in the order given. If several patterns match a load, the last one applies. */
   readonly named: readonly { readonly pattern: string; readonly share: number }[];
 }
 
-/** Reads the values of `--tolerance`, or those of a suite file. Errors go to the reader. */
+/** Reads the tolerances from `--tolerance` or from a suite file, and reports errors to `reader`. */
 export function readTolerances(reader: ArgumentReader, texts: readonly string[], path: string): Tolerances {
   const shares = new Map<string | undefined, number>();
   for (const text of texts) {

@@ -1,10 +1,14 @@
-// Says what a comparison's gate does not cover. These checks are not required, so they never change the exit code.
+// Reports regressions in metrics that a comparison's gate does not cover. These checks are not required, so
+// they never change the exit code.
 import type { Check } from '../../../results/checks.js';
 import type { Metric } from '../../statistics/index.js';
 import { clearlyWorse, type Details, worseText } from '../series/clearly-worse.js';
 import type { ComparisonRules } from './comparison.js';
 
-/** Returns a failed check for everything outside the gate in which a side is clearly worse than the reference. */
+/**
+ * Returns a failed check for each metric outside the gate in which a side is clearly worse than the
+ * reference.
+ */
 export function ungatedChecks(
   { reference, side, label }: { reference: readonly Details[]; side: readonly Details[]; label: string },
   { gated, confidence, tolerance, design }: ComparisonRules & { readonly gated: readonly Metric[] },

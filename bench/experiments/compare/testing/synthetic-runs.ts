@@ -54,7 +54,7 @@ export function normal(random: Xoshiro128): number {
   return Math.sqrt(-2 * Math.log(u)) * Math.cos((2 * Math.PI * random.next()) / 2 ** 32);
 }
 
-/** Returns runs whose metrics vary by `noise` (a standard deviation) around those of `shape`. */
+/** Returns runs whose metrics vary by `noise` (a standard deviation) around the values in `shape`. */
 export function noisyRuns(random: Xoshiro128, count: number, shape: RunShape = {}, noise = 0.005): Results[] {
   const vary = (value: number): number => value * Math.exp(noise * normal(random));
   const { rate = 1000, p50 = 1, p99 = 5 } = shape;
