@@ -17,11 +17,14 @@ import type { SlicedRun } from './sliced-side.js';
 
 export interface EffectRequest {
   readonly metric: Metric;
-  /** The index of the side. The baseline is the first. */
+  /** The index of the side. The baseline has the index 0. */
   readonly side: number;
   readonly confidence: number;
   readonly tolerance: number | undefined;
-  /** Set if CPU time is gated too, and shows the work. Throughput is then only there to catch a side that waits. */
+  /**
+   * True if CPU time is gated too, and reflects the work of the sides. Throughput is then gated only to catch
+   * a side that sleeps or blocks.
+   */
   readonly cpuDecides: boolean;
 }
 
@@ -34,7 +37,7 @@ export interface PairedEffect extends EffectRequest {
   readonly pValue: number;
   /** Set if `samples` and `decision` leave out the machine's delays. */
   readonly undisturbed: MetricComparison['undisturbed'];
-  /** Whether the measured values lead to the same decision. */
+  /** Whether the values as measured, including the machine's delays, lead to the same decision. */
   readonly isDecidedAsMeasured: boolean;
   readonly cost: OwnCost | undefined;
   readonly margins: Margins;
@@ -70,7 +73,7 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
         sign,
       )
     : measured;
-  // Deferred work can only hide from a metric of speed. CPU time is counted between the slices too.
+  // Only throughput and latency can miss deferred work, because CPU time is also counted between the slices.
   const isSpeed = metric.statistic === 'rate' || isLatency(metric.statistic);
   const cost = ownCostOf(([0, 1] as const).map((at) => known.map((both) => both[at].results)));
   const margins = marginsOf(metric, tolerance, cost);
@@ -98,7 +101,7 @@ export function estimateEffect(pairs: readonly Pair[], request: EffectRequest): 
   };
 }
 
-/** A regression is the logarithm of the side's value over the baseline's, multiplied by this. */
+/** Returns the sign that makes log(side / baseline) positive for a regression. */
 export function signOf(metric: Metric): number {
   return isHigherBetter(metric) ? -1 : 1;
 }
@@ -118,7 +121,7 @@ export function changeOf(
   const sign = signOf(metric);
   const [low, high] = [interval.low, interval.high]
     .map((end) => (Number.isFinite(end) ? Math.expm1(sign * end) : sign * end))
-    .sort((one, other) => one - other) as [number, number];
+    .sort((a, other) => a - other) as [number, number];
   return { effect: Math.expm1(sign * summary.mean), interval: { low, high } };
 }
 

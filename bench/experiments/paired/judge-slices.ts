@@ -1,4 +1,5 @@
-// Derives a comparison from pairs measured in slices, without side effects. It only supplies the judge's estimates.
+// Derives a comparison from pairs measured in slices, without side effects. This file supplies the estimates,
+// and `compareSides` judges them.
 import { formatChange } from '../../../results/findings.js';
 import { counted, percent } from '../../../results/format.js';
 import { isHigherBetter, type Metric } from '../../statistics/index.js';
@@ -24,14 +25,18 @@ export interface MeasuredSlices {
   readonly interrupted: boolean;
 }
 
-/** Returns the effects of every side on the metrics, in this order. A metric without values is left out. */
+/**
+ * Returns the effect of every side on every metric, ordered by side and then by metric. A metric without
+ * values is left out.
+ */
 export function effectsOf(
   pairs: readonly Pair[],
   metrics: readonly Metric[],
   rules: SliceRules,
 ): PairedEffect[] {
   const others = [...(pairs[0]?.runs.keys() ?? [])].slice(1);
-  // A pass needs every check to pass, so only failures add up. Each takes one end of a two-sided interval.
+  // Any one check can fail the comparison, so the checks share the false positive rate. A failure uses only
+  // one end of a two-sided interval. Passes need no such correction, because every check must pass.
   const ends = Math.max(2, ratioMetrics(rules.gated).length * others.length);
   const confidence = 1 - (2 * (1 - rules.confidence)) / ends;
   const request = { confidence, tolerance: rules.tolerance, cpuDecides: cpuDecides(pairs, rules.gated) };
@@ -77,14 +82,15 @@ function factsOf({ pairs, seconds }: MeasuredSlices): NonNullable<Comparison['sl
   };
 }
 
-/** Puts an effect into the form that the judge takes. */
+/** Converts an effect to the `Estimate` that `judgeSide` takes. */
 export function estimateOf(
   found: PairedEffect,
   { labels, pairs }: Pick<MeasuredSlices, 'labels' | 'pairs'>,
   gated: readonly Metric[],
 ): Estimate {
   const { metric, a, b, interval, pValue, decision, margins, longEffect } = found;
-  // A second interval is worth showing only if it makes a difference.
+  // The interval without the machine's delays is shown only if the measured interval does not give the same
+  // decision.
   const undisturbed = found.isDecidedAsMeasured ? undefined : found.undisturbed;
   const finding = findingOf({ ...found, undisturbed });
   const { low, high } = (undisturbed ?? found).interval;

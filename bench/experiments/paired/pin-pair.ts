@@ -19,8 +19,9 @@ export interface WarmStore {
 const usedShareMax = 1.15;
 
 /**
- * Pins every store to the same cores, and returns the division, or leaves them all alone. A store that uses more cores
- * than it would get is never pinned, because that would hide a change in how well it scales.
+ * Pins every store to the same cores and returns the pinning, or pins no store and returns undefined. A store
+ * that uses more cores than it would get is never pinned, because pinning would hide a change in how well it
+ * scales.
  */
 export function pinStores(sides: readonly WarmStore[], loadThreads: number): Pinning | undefined {
   const pinning = tightPinning(loadThreads);

@@ -1,4 +1,4 @@
-// Decides from the plans whether sides can be measured in slices, and says why not.
+// Decides from the plans whether sides can be measured in slices, and gives the reason if they cannot.
 import { isDeepStrictEqual } from 'node:util';
 import type { BenchPlan } from '../../config/bench-plan.js';
 import { type ClientGroup, groupsOf } from '../../config/client-groups.js';
@@ -57,12 +57,18 @@ const doubtful: readonly Rule[] = [
   ['the bundled cluster needs a long warm-up after each start', ({ plan }) => plan.cluster !== undefined],
 ];
 
-/** A custom driver can have state of its own, and so has a store inside the process. A profile covers a whole thread. */
+/**
+ * Whether a side needs load threads of its own. A custom driver or an in-process store can keep state in its
+ * thread, and a driver's profile covers a whole thread.
+ */
 export function needsOwnThreads({ plan, found, profiler }: SeriesRun): boolean {
   return 'path' in found.reference || mayBeInProcess(plan, found.driver) || profiler?.subject === 'driver';
 }
 
-/** Says why slices would change the sides' own numbers, although they would change all of them alike. */
+/**
+ * Says why slices would distort each side's absolute numbers, even though they would affect all sides
+ * equally. Returns undefined if they would not.
+ */
 export function uninterruptedReason(runs: readonly SeriesRun[]): string | undefined {
   if (runs.some(({ plan }) => plan.thresholds.length > 0)) return 'thresholds need an uninterrupted load';
   const hasTtl = runs.some(inAnyGroup(({ plan }) => plan.ttlMs !== undefined));

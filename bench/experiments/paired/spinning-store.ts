@@ -1,12 +1,15 @@
-// Recognizes a store that spins while it waits, as Valkey's I/O threads do. Its CPU time per operation is only the inverse
-// of the rate, so equal CPU times say nothing about its work.
+// Recognizes a store that spins while it waits, as Valkey's I/O threads do. The CPU time per operation of
+// such a store is only the inverse of its throughput, so equal CPU times say nothing about its work.
 import type { Metric } from '../../statistics/index.js';
 import type { Pair } from './measure-pair.js';
 import type { SlicedRun } from './sliced-side.js';
 
 /** A thread that is busy for this share of its side's time does not sleep between requests. */
 const busyShareMin = 0.95;
-/** A store also spins if its CPU usage between its slices is at least `shareMin` cores, and close to its usage in them. */
+/**
+ * A store also counts as spinning if it uses at least `shareMin` cores between its slices, and at least
+ * `ofInsideMin` of what it uses during its slices.
+ */
 const outside = { shareMin: 0.25, ofInsideMin: 0.8 };
 
 /** Whether the baseline's store kept using CPU time while it had to wait for the load generator. */
@@ -18,7 +21,7 @@ export function isCpu({ statistic }: Metric): boolean {
   return statistic === 'store_cpu_us_per_op' || statistic === 'client_cpu_us_per_op';
 }
 
-/** Whether the gate has a CPU time that shows the work of the sides. */
+/** Whether the gate includes a CPU time, and that CPU time reflects the work of the sides. */
 export function cpuDecides(pairs: readonly Pair[], gated: readonly Metric[]): boolean {
   return gated.some(isCpu) && !baselineSpins(pairs);
 }

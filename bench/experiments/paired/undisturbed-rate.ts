@@ -1,11 +1,11 @@
-// Computes the throughput that the sides of a pair would have had if the machine had not delayed them, without side effects.
-// When in doubt, a delay is the store's: nothing is left out because it is long, and a store that sleeps or blocks is not
-// waiting for a core. A load thread can also wait for a store on its own core, so the result counts only together with the
-// store's CPU time.
+// Computes the throughput that the sides of a pair would have had if the machine had not delayed them,
+// without side effects. A delay of unknown cause is charged to the store: no slice is dropped only because it
+// is long, and time in which a store sleeps or blocks is never subtracted. A load thread can also be delayed
+// by a store that runs on the same core, so the result is used only together with the store's CPU time.
 import type { SliceRecord } from '../../load/paired/slice-log.js';
 import type { Stall } from '../../stores/probes/machine-stalls.js';
 
-/** What one side did in its short slices, or in its long one. */
+/** What one side did in its short slices, or in its long slice. */
 export interface SidePhase {
   /** The slices of each load thread. */
   readonly threads: readonly (readonly SliceRecord[])[];
@@ -15,12 +15,12 @@ export interface SidePhase {
   readonly storeCpuUs: number;
 }
 
-/** If stalls hit more rounds than this share, too little would be left, and all rounds count. */
+/** If stalls hit more than this share of the rounds, no round is dropped, because too few would remain. */
 const stalledShareMax = 0.75;
 
 /**
- * Returns the operations per second of each side, or undefined for a side that has none. `stalls` are the periods in which a
- * core did not run at all, on the monotonic clock.
+ * Returns the operations per second of each side, or undefined for a side that completed no operations.
+ * `stalls` are the periods in which a core did not run at all, on the monotonic clock.
  */
 export function undisturbedRates(
   sides: readonly SidePhase[],
@@ -33,13 +33,13 @@ export function undisturbedRates(
   });
 }
 
-/** A round is dropped for all sides if the machine stalled during the slice of any. */
+/** A round is dropped for all sides if the machine stalled during the slice of any side. */
 function stalledRounds(sides: readonly SidePhase[], stalls: readonly Stall[]): ReadonlySet<number> {
   const slices = sides.flatMap(({ threads }) => threads.flat());
   const isHit = ({ fromUs, elapsedUs }: SliceRecord): boolean =>
     stalls.some(({ fromMs, toMs }) => {
       const overlapUs = Math.min(1000 * toMs, fromUs + elapsedUs) - Math.max(1000 * fromMs, fromUs);
-      // A brief stall of the machine is no excuse for a much longer one of the store.
+      // A brief stall of the machine does not explain a much longer stall of the store.
       return overlapUs > elapsedUs / 2;
     });
   const hit = new Set(slices.filter(isHit).map(({ roundUs }) => roundUs));
@@ -58,7 +58,8 @@ function rateOf(slices: readonly SliceRecord[], side: SidePhase, stalled: Readon
   const crowdingUs = 2 * (side.storeCpuUs - side.busiest.cpuUs);
   const queuedUs =
     sum(kept.map((slice) => slice.queuedUs)) + keptShare * (side.busiest.queuedUs - crowdingUs);
-  // Both threads may have waited at once, but the store's own work remains.
+  // The load thread and the store may have waited at the same time, so the sum is capped to leave the store's
+  // CPU time.
   const waitedUs = Math.max(0, Math.min(queuedUs, keptUs - keptShare * side.busiest.cpuUs));
   return (1e6 * sum(kept.map(({ operations }) => operations))) / (keptUs - waitedUs);
 }
