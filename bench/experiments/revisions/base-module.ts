@@ -9,8 +9,9 @@ import { isInside, realPath, type Trees } from './trees.js';
 const packageImport = /\b(?:from|import|require)\s*\(?\s*['"]([^'"./\n][^'"\n]*)['"]/g;
 
 /**
- * Returns the module's path in the base, and whether it loads anything that is the base's own. A module that the base lacks is
- * copied there, so that a change can bring its own benchmark. Throws a ConfigurationError.
+ * Returns the module's path in the base, and whether the module uses any code or package of the base. A
+ * module that the base lacks is copied there, so that a change can bring its own benchmark. Throws a
+ * ConfigurationError.
  */
 export function baseModule(trees: Trees, given: string, flag: string): { path: string; differs: boolean } {
   const file = resolve(trees.cwd, given);
@@ -20,24 +21,30 @@ export function baseModule(trees: Trees, given: string, flag: string): { path: s
   if (trees.lent.has(file)) lendImports(trees, file, path);
   shareRkv(trees, file);
   const loaded = moduleFiles(path);
-  const foreign = loaded.find((one) => isInside(trees.root, realPath(one)));
+  const foreign = loaded.find((loadedFile) => isInside(trees.root, realPath(loadedFile)));
   if (foreign !== undefined) {
     const message = `the base's ${relative(trees.baseCwd, foreign)} is a link into the working tree, so both sides would load the same code; make the link relative`;
     throw new ConfigurationError([{ path: flag, message }]);
   }
   if (!trees.lent.has(file)) return { path, differs: trees.differs(file) };
-  const copies = [...trees.lent].map((one) => trees.inBase(one));
-  return { path, differs: loaded.some((one) => !copies.includes(one) || importsPackage(one)) };
+  const copies = [...trees.lent].map((lentFile) => trees.inBase(lentFile));
+  return {
+    path,
+    differs: loaded.some((loadedFile) => !copies.includes(loadedFile) || importsPackage(loadedFile)),
+  };
 }
 
-/** Lends only what the copy imports in the base. A new file that only the new library imports is not needed there. */
+/**
+ * Copies into the base only the missing files that the module imports there. A new file that only the working
+ * tree's library imports is not needed in the base.
+ */
 function lendImports(trees: Trees, file: string, copy: string): void {
-  const imports = moduleFiles(file).filter((one) => !trees.lent.has(one));
-  for (const one of imports) trees.lend(one);
+  const imports = moduleFiles(file).filter((imported) => !trees.lent.has(imported));
+  for (const imported of imports) trees.lend(imported);
   const needed = moduleFiles(copy);
-  for (const one of imports) {
-    const counterpart = trees.inBase(one)!;
-    if (!needed.includes(counterpart) && trees.lent.delete(one)) trees.clear(counterpart);
+  for (const imported of imports) {
+    const counterpart = trees.inBase(imported)!;
+    if (!needed.includes(counterpart) && trees.lent.delete(imported)) trees.clear(counterpart);
   }
 }
 
@@ -47,7 +54,10 @@ function importsPackage(file: string): boolean {
   );
 }
 
-/** Both sides import the working tree's rkv, because the base may have none, and another version would be measured too. */
+/**
+ * Both sides import the working tree's rkv, because the base may not have rkv installed, and a different
+ * version of rkv would affect the result.
+ */
 function shareRkv(trees: Trees, file: string): void {
   for (let folder = dirname(file); folder !== dirname(folder); folder = dirname(folder)) {
     const installed = join(folder, 'node_modules/rkv');

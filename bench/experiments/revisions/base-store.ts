@@ -1,4 +1,5 @@
-// Rewrites the value of `--store` for the base, and finds out whether the result is another program than the working tree's.
+// Rewrites the value of `--store` for the base, and finds out whether the result is a different program from
+// the working tree's.
 import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { shellWord } from '../../../results/text/output-section.js';
@@ -16,7 +17,7 @@ export interface BaseStore {
   readonly command?: ComparedSide['command'];
 }
 
-/** These find the code that they run in the current folder, without a path in their arguments. */
+/** These tools find the code that they run in the current folder, without a path in their arguments. */
 const projectRunner =
   /^(?:npm|npx|pnpm|yarn|bun|deno|g?make|just|cargo|go|zig|swift|mvn|gradle|sbt|lein|dotnet|mix|rebar3|uv|poetry|pipenv|bundle|stack|cabal|dune|bazel)$|^-m$/;
 const interpreter = /^(?:node|tsx|python[\d.]*|ruby|php|java|erl|elixir)$/;
@@ -41,8 +42,8 @@ function ofKind(
 ): BaseStore | undefined {
   if (kind === 'rkv') {
     const { modules, others } = splitModules(args);
-    const found = modules.map((one) => ({ ...one, ...baseModule(trees, one.path, '--store') }));
-    const words = found.flatMap((one) => [`--${one.kind}`, one.path]);
+    const found = modules.map((module) => ({ ...module, ...baseModule(trees, module.path, '--store') }));
+    const words = found.flatMap((module) => [`--${module.kind}`, module.path]);
     return found.some(({ differs }) => differs) ? { spec: specOf([kind, ...others, ...words]) } : undefined;
   }
   const target = program === undefined ? kind : trees.require(program, '--store');
@@ -54,7 +55,10 @@ function ofKind(
   return paths.some((path) => trees.differs(path)) ? { spec } : undefined;
 }
 
-/** A definition may name an installed program, or find its files through the current folder, so its command line decides. */
+/**
+ * A store definition may name an installed program, or find its files through the current folder. The sides
+ * therefore count as different only if the base's command line uses a file of the base.
+ */
 async function ofDefinition(
   trees: Trees,
   text: string,
@@ -64,10 +68,10 @@ async function ofDefinition(
     baseModule(trees, path, '--store').path,
     ...args.map((word) => baseArgument(trees, word)),
   ]);
-  const [base, own] = [await commandLineOf(spec), await commandLineOf(text)];
+  const [base, working] = [await commandLineOf(spec), await commandLineOf(text)];
   const isBases = (word: string): boolean =>
     word.includes(trees.baseRoot) && !(existsSync(word) && isInside(trees.root, realPath(word)));
-  return base.some(isBases) && base.join() !== own.join() ? { spec } : undefined;
+  return base.some(isBases) && base.join() !== working.join() ? { spec } : undefined;
 }
 
 async function commandLineOf(spec: string): Promise<string[]> {
@@ -86,7 +90,7 @@ async function commandLineOf(spec: string): Promise<string[]> {
   try {
     return [launch.program, ...definition.args({ ...node, program: launch.program, args: launch.args })];
   } catch {
-    // The definition needs its real folder, so only its own location is known.
+    // The definition fails without a real data folder, so its own location stands in for its arguments.
     return [launch.program, dirname(launch.definition)];
   }
 }
@@ -96,8 +100,8 @@ function ofCommand(
   { program, script, args }: Extract<StoreSpec, { type: 'command' }>,
 ): BaseStore | undefined {
   // PATH can include a folder of the working tree, as it does under npx.
-  const own = program.includes('/') ? program : (findProgram(program) ?? program);
-  const target = own.includes('/') ? trees.require(own, '--store') : own;
+  const executable = program.includes('/') ? program : (findProgram(program) ?? program);
+  const target = executable.includes('/') ? trees.require(executable, '--store') : executable;
   const hasScript = script !== undefined && existsSync(resolve(trees.cwd, script));
   const source = hasScript ? trees.require(script, '--store') : target;
   const words = args.map((word) =>
@@ -112,7 +116,7 @@ function ofCommand(
   // The folder in `redis-server --dir .` holds data, but the one in `node .` holds code.
   const code = parts.filter((part) => isFile(resolve(trees.cwd, part)) || runs(interpreter));
   const differs =
-    (own.includes('/') && trees.differs(own)) ||
+    (executable.includes('/') && trees.differs(executable)) ||
     code.some((path) => trees.differs(path)) ||
     (!hasScript && runs(projectRunner));
   return differs ? { spec: specOf([target, ...words]), command: { cwd: trees.baseCwd, source } } : undefined;

@@ -1,5 +1,6 @@
-// Checks a commit out into a repository of its own, which reads the objects of the user's repository. Unlike a Git worktree,
-// it leaves no entry there, and a build that runs Git cannot change the user's branches or configuration.
+// Checks a commit out into a repository of its own, which reads the objects of the user's repository. Unlike
+// a Git worktree, the checkout leaves no entry in the user's repository, and a build that runs Git cannot
+// change the user's branches or configuration.
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { withoutRepository } from '../../load/side-commit.js';
@@ -13,7 +14,10 @@ interface Checkout {
   readonly target: string;
 }
 
-/** These override the user's configuration, which is included for its remotes, credentials and filters. */
+/**
+ * These settings override the user's configuration, which is included for its remotes, credentials and
+ * filters.
+ */
 const ownSettings = `[core]
 bare = false
 hooksPath = /dev/null
@@ -28,21 +32,21 @@ auto = false
 `;
 
 export async function checkOut(workshop: Workshop, { source, commit, target }: Checkout): Promise<void> {
-  // Refs in files can be written all at once, as packed-refs.
+  // The `files` format lets rkv write all refs at once, as a packed-refs file.
   const env = { ...withoutRepository(process.env), GIT_DEFAULT_REF_FORMAT: 'files' };
   const change = (...args: string[]): Promise<void> =>
     runStep(workshop, { name: 'the checkout of the base', command: ['git', ...args], cwd: target, env });
   const shared = resolve(source, git(source, 'rev-parse', '--git-common-dir'));
-  const own = join(target, '.git');
+  const gitFolder = join(target, '.git');
   mkdirSync(target, { recursive: true });
   await change('init', '--quiet', '--template=', `--object-format=${commit.length > 40 ? 'sha256' : 'sha1'}`);
   await change('config', 'include.path', join(shared, 'config'));
-  appendFileSync(join(own, 'config'), ownSettings);
-  writeFileSync(join(own, 'objects/info/alternates'), `${join(shared, 'objects')}\n`);
-  if (existsSync(join(shared, 'shallow'))) copyFileSync(join(shared, 'shallow'), join(own, 'shallow'));
+  appendFileSync(join(gitFolder, 'config'), ownSettings);
+  writeFileSync(join(gitFolder, 'objects/info/alternates'), `${join(shared, 'objects')}\n`);
+  if (existsSync(join(shared, 'shallow'))) copyFileSync(join(shared, 'shallow'), join(gitFolder, 'shallow'));
   // A build may take its version from `git describe`.
   const refs = git(source, 'for-each-ref', '--format=%(objectname) %(refname)', 'refs/tags', 'refs/remotes');
-  if (refs !== '') writeFileSync(join(own, 'packed-refs'), `${refs}\n`);
+  if (refs !== '') writeFileSync(join(gitFolder, 'packed-refs'), `${refs}\n`);
   await change('checkout', '--quiet', '--detach', commit);
   for (const submodule of submodulesOf(target)) {
     const folder = join(source, submodule.path);

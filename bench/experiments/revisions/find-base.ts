@@ -31,7 +31,7 @@ export function findBase(ref: string, cwd: string): Base {
   }
   const remotes = git(root, 'remote').split('\n');
   const remote =
-    remotes.find((one) => ref.startsWith(`${one}/`)) ??
+    remotes.find((candidate) => ref.startsWith(`${candidate}/`)) ??
     (remotes.includes('origin') ? 'origin' : remotes[0] || 'origin');
   if (tip === undefined && commitOf(`${remote}/${ref}`) !== undefined)
     refuse(`there is no local branch ${name}; use --base ${shellWord(`${remote}/${ref}`)}`);

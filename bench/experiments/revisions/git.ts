@@ -1,4 +1,5 @@
-// Asks Git about a repository. Nothing here writes to it, not even to refresh its index.
+// Runs Git commands that read a repository. None of them writes to the repository, not even to refresh its
+// index.
 import { spawnSync } from 'node:child_process';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { withoutRepository } from '../../load/side-commit.js';

@@ -1,4 +1,4 @@
-// Turns the one `--store` or `--driver` of a comparison with `--base` into a side for each tree.
+// Turns the single `--store` or `--driver` of a comparison with `--base` into a side for each tree.
 import { existsSync } from 'node:fs';
 import { extname, relative, resolve } from 'node:path';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
@@ -12,7 +12,10 @@ import type { Trees } from './trees.js';
 
 type DriverSpec = NonNullable<SideSpec['driver']>;
 
-/** Both trees must be built. Rejects with a ConfigurationError if the sides would be the same program. */
+/**
+ * Call this after both trees are built. Rejects with a ConfigurationError if the sides would be the same
+ * program.
+ */
 export async function revisionSides(trees: Trees, given: CompareLine, baseLabel: string): Promise<Revisions> {
   const [store] = given.store ?? [];
   const [driverText] = [given.driver ?? []].flat();
@@ -66,7 +69,8 @@ function baseDriver(
   const options = [...sharedOptions, ...spec.options].map((option) => {
     const [, name, file] = /^([^=]+)=((?:\.\.?)?\/.*)$/s.exec(option) ?? [];
     if (file === undefined || !existsSync(resolve(trees.cwd, file))) return { text: option, differs: false };
-    // The option may name the library to load, which must never be the working tree's on both sides.
+    // The option may name the library to import, and the base must never fall back to the working tree's
+    // library.
     if (moduleExtensions.includes(extname(file))) trees.require(file, '--driver');
     return trees.differs(file)
       ? { text: `${name}=${trees.inBase(file)}`, differs: true }

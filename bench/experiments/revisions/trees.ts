@@ -1,11 +1,11 @@
-// The working tree and the checkout of the base, and how a path in the first corresponds to one in the second.
+// Maps paths in the working tree to their counterparts in the checkout of the base.
 import { copyFileSync, existsSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { ConfigurationError } from '../../../platform/configuration-error.js';
 import { isFile } from '../../stores/module-files.js';
 import { askGit } from './git.js';
 
-/** All are real paths. `cwd` is the user's folder, inside `root`. */
+/** These paths contain no symbolic links. `cwd` is the user's working directory, which is inside `root`. */
 interface TreeFolders {
   readonly root: string;
   readonly cwd: string;
@@ -17,7 +17,7 @@ export class Trees implements TreeFolders {
   readonly cwd: string;
   readonly baseRoot: string;
   readonly baseCwd: string;
-  /** The files of the working tree that the base lacked, and got a copy of. */
+  /** The files of the working tree that were copied into the base, because the base lacked them. */
   readonly lent = new Set<string>();
 
   constructor({ root, cwd, baseRoot }: TreeFolders) {
@@ -34,9 +34,12 @@ export class Trees implements TreeFolders {
       inTree(this.root, realPath(resolve(this.cwd, path))),
     ];
     const counterparts = places.flatMap((place) => (place === undefined ? [] : join(this.baseRoot, place)));
-    // An untracked link, or one with an absolute target, does not lead to the base's file. Its target's counterpart does.
+    // A link that is untracked, or has an absolute target, does not lead to the base's file. The counterpart
+    // of the link's target is used instead.
     return (
-      counterparts.find((one) => existsSync(one) && !isInside(this.root, realPath(one))) ?? counterparts[0]
+      counterparts.find(
+        (counterpart) => existsSync(counterpart) && !isInside(this.root, realPath(counterpart)),
+      ) ?? counterparts[0]
     );
   }
 
@@ -49,7 +52,10 @@ export class Trees implements TreeFolders {
     return real !== realPath(resolve(this.cwd, path)) && !isInside(this.root, real);
   }
 
-  /** Copies a file that the base lacks. A file that Git ignores is left out, because a build may have made it from the new code. */
+  /**
+   * Copies a file of the working tree into the base, if the base lacks it. A file that Git ignores is left
+   * out, because a build may have made it from the new code.
+   */
   lend(path: string): void {
     const [file, copy] = [resolve(this.cwd, path), this.inBase(path)];
     if (copy === undefined || existsSync(copy) || !isFile(file)) return;
@@ -59,7 +65,10 @@ export class Trees implements TreeFolders {
     this.lent.add(file);
   }
 
-  /** Makes room for a new file. Returns false if a link leads out of the temporary folder, where rkv must not write. */
+  /**
+   * Creates the parent folder of `path`, and removes whatever is at `path`. Returns false if a link leads out
+   * of the temporary folder, where rkv must not write.
+   */
   clear(path: string): boolean {
     if (!isInside(dirname(this.baseRoot), realPath(dirname(path)))) return false;
     mkdirSync(dirname(path), { recursive: true });
@@ -94,7 +103,10 @@ export function realPath(path: string): string {
   return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), relative(dirname(path), path));
 }
 
-/** Returns an absolute path relative to `root`. It follows only the links that lead into the tree, and none inside it. */
+/**
+ * Makes an absolute path relative to `root`, or returns undefined if the path is outside `root`. Links are
+ * followed only until the path enters the tree.
+ */
 function inTree(root: string, path: string): string | undefined {
   const parts = path.split(sep);
   for (let count = 1; count <= parts.length; count++) {

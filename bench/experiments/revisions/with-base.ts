@@ -1,5 +1,5 @@
-// `--base` and `--build`: checks the base out, builds both trees, and keeps the checkout for as long as the comparison runs.
-// rkv writes only to a temporary folder, which does not outlive it.
+// Implements `--base` and `--build`: checks the base out, builds both trees, and keeps the checkout for as
+// long as the comparison runs. rkv writes only to a temporary folder, which is removed when rkv exits.
 import { chmodSync, existsSync, mkdirSync, realpathSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
@@ -22,7 +22,7 @@ import { isInside, realPath, Trees } from './trees.js';
 const revisionsVariable = 'RKV_REVISIONS';
 
 interface Steps {
-  /** Rejects if the comparison could not run, whatever the builds produce. */
+  /** Runs before the builds, and rejects if the comparison is invalid regardless of what they produce. */
   check(): Promise<void>;
   compare(revisions: Revisions): Promise<number>;
 }
@@ -44,10 +44,11 @@ export async function withBase(given: CompareLine & { base: string }, steps: Ste
       "the temporary folder is inside the repository, where the base would find the working tree's packages; set TMPDIR to a folder outside it",
     );
   await steps.check();
-  // On SIGTERM, make deletes the target that it was writing.
+  // Builds are stopped with SIGTERM, so that make deletes the target that it was writing.
   const folder = new GuardedFolder({ stopSignal: 'SIGTERM' });
   try {
-    // Root starts some stores as another user, who must reach the base's program if they can reach the working tree's.
+    // When rkv runs as root, it starts some stores as another user. If that user can reach the working tree's
+    // program, the base's program must be reachable too.
     if (process.getuid?.() === 0 && isPublic(base.root)) chmodSync(folder.path, 0o711);
     const trees = new Trees({ root: base.root, cwd, baseRoot: join(realpathSync(folder.path), 'base') });
     const revisions = await untilInterrupted((signal) => prepare({ folder, signal }, { trees, base, given }));
@@ -97,7 +98,10 @@ async function prepare(
   return { sides, cautions: base.isUnchanged ? [unchanged, ...cautions] : cautions };
 }
 
-/** Under npx, PATH has the working tree's node_modules/.bin. The base's build finds its own tools first. */
+/**
+ * Under npx, PATH has the working tree's node_modules/.bin. The base's counterpart of such a folder goes
+ * first, so that the base is built with its own tools.
+ */
 function baseEnvironment(trees: Trees): NodeJS.ProcessEnv {
   const folders = (process.env.PATH ?? '')
     .split(delimiter)
