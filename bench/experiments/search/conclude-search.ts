@@ -1,4 +1,4 @@
-// The checks of a finished search. The SLO passes only if trials at some rate met it.
+// Derives the checks of a finished search. The SLO passes only if trials at some rate met it.
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../../results/checks.js';
 import { formatMetric } from '../../statistics/index.js';
@@ -33,7 +33,9 @@ export function concludeSearch(search: FinishedSearch, strict: boolean): Conclus
 /** A cache may evict, and an overloaded store may stall, so these checks are not required. */
 function caveatChecks(trials: readonly Trial[]): Check[] {
   return [true, false].flatMap((passed) => {
-    const trial = trials.findLast((one) => one.caveat !== undefined && one.passed === passed);
+    const trial = trials.findLast(
+      (candidate) => candidate.caveat !== undefined && candidate.passed === passed,
+    );
     if (trial === undefined) return [];
     const name = passed ? 'the check for complete replies' : 'availability';
     const reason = `at ${formatMetric(trial.rate, 'rate')}, ${trial.caveat}`;

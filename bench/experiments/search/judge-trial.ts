@@ -18,16 +18,17 @@ export function trialOf(rate: number, results: Results, folder: string, group?: 
   const { total, schedule } = results.groups?.find(({ name }) => name === group) ?? results;
   const slo = (results.thresholds ?? [])
     .map(({ threshold }) => parseThreshold(threshold))
-    .filter((one) => typeof one !== 'string');
-  const thresholds = slo.map((one) => checkThreshold(results, one, slo, limits.search));
-  // The flaws behind the verdict are weighed below, and unwritten files do not change what was measured.
+    .filter((threshold) => typeof threshold !== 'string');
+  const thresholds = slo.map((threshold) => checkThreshold(results, threshold, slo, limits.search));
+  // Checks of the verdict are skipped, because its flaws are weighed below. Checks of the output are skipped,
+  // because a file that could not be written does not change what was measured.
   const unmet = concludeRun({ ...results, thresholds }).checks.filter(
     ({ kind, required, outcome }) =>
       required && outcome !== 'passed' && kind !== 'output' && kind !== 'verdict',
   );
   const reasons = unmet.map(({ name, reason }) => `${name}: ${reason}`);
   const outcomes = unmet.map(({ outcome }) => outcome);
-  const excuses = slo.flatMap((one) => thresholdBlockers(results, one, limits.search));
+  const excuses = slo.flatMap((threshold) => thresholdBlockers(results, threshold, limits.search));
   // With random arrivals, a trial offers a little more or less than its rate.
   const offered = schedule?.offeredPerSecond ?? rate;
   const bound = servedShareMin * offered;
@@ -59,7 +60,7 @@ export function trialOf(rate: number, results: Results, folder: string, group?: 
     reasons,
     p50Ms: latencies?.p50 ?? null,
     p99Ms: latencies?.p99 ?? null,
-    levels: slo.flatMap((one, index) => levelOf(one, thresholds[index]!)),
+    levels: slo.flatMap((threshold, index) => levelOf(threshold, thresholds[index]!)),
     generatorBound,
     generatorBusy: generatorBound && flawsOf(results, limits.search).some(isSaturation),
     workersBusy: (schedule?.limitedShare ?? 0) > limitedShareMax,
@@ -71,7 +72,7 @@ function isSaturation({ code }: Flaw): boolean {
   return code === 'generator-saturated';
 }
 
-/** The measured value of a latency bound; empty for bounds on rates and errors. */
+/** Returns the measured latency and its bound, or an empty list for a threshold on a rate or on errors. */
 function levelOf({ metric, bound }: Threshold, { value }: ThresholdOutcome): Trial['levels'] {
   return unitOf(metric.statistic) === 'ms' ? [{ metric: metric.name, valueMs: value, boundMs: bound }] : [];
 }

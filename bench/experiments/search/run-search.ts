@@ -35,7 +35,7 @@ export interface SearchReport {
 }
 
 interface SearchOptions {
-  /** The trials before `--resume`. */
+  /** The trials of the interrupted search that `--resume` continues. */
   readonly earlier: readonly Trial[];
   readonly start: Omit<SearchReport, 'trials' | 'end' | 'capacity' | 'conclusion'>;
   /** If true, a search that ends because the load generator was the bottleneck is inconclusive. */

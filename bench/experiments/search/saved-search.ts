@@ -27,7 +27,7 @@ const savedSearchSchema = z.object({
   ),
 });
 
-/** Rejects with exit code 3 if the folder has no valid search, or one of another workload or SLO. */
+/** Rejects with exit code 3 if the folder has no valid search, or has a search of another workload or SLO. */
 export async function earlierTrials(
   folder: string,
   { workload, slo }: { workload: string; slo: readonly string[] },

@@ -62,7 +62,7 @@ export function trialLine(trial: Trial, number: number): string {
   return `${`${number}`.padStart(3)}  ${rate(trial.rate)}: p99 ${p99}  ${verdict}`;
 }
 
-/** Returns one line per rate in ascending order, with the latencies of the median trial of those that count. */
+/** Returns one line per rate in ascending order, with the latencies of the median counted trial. */
 function curve(trials: readonly Trial[]): string[] {
   const rates = [...new Set(trials.map((trial) => trial.rate))].sort((a, b) => a - b);
   // A trial in which nothing succeeded has no latency, and is the worst.

@@ -1,4 +1,5 @@
-// A search, or a suite on one store, has no second store to compare with, so it compares what came back with what the load wrote.
+// Detects a store that returns less data than it was given. A search, or a suite on one store, has no second
+// store to compare with, so the replies are compared with what the load wrote.
 import { percent } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import { formatBytes } from '../../../results/text/formats.js';
