@@ -1,5 +1,6 @@
-// Looks for what the totals hide: an operation, a group, a tail or memory that is clearly worse. All of these tests
-// share a fifth of the allowed error rate, so that equal stores stay quiet however much is measured.
+// Looks for regressions that the totals hide: in one operation or group, in tail latency, or in memory. All
+// of these tests share a fifth of the allowed false positive rate, so that equal stores rarely get a warning,
+// however many metrics are tested.
 import { formatChange } from '../../../results/findings.js';
 import type { Results } from '../../../results/schema.js';
 import {
@@ -40,7 +41,7 @@ const latencyGapMsMin = 0.002;
 const latencies = ['p50', 'p99', 'p999', 'max'];
 const costs = ['store_cpu_us_per_op', 'store_bytes_per_key', 'store_rss_bytes', 'client_cpu_us_per_op'];
 
-/** A suite judges its runs again after every pair. */
+/** The details are cached, because a suite judges its runs again after every pair. */
 const knownDetails = new WeakMap<Results, Details>();
 
 export function detailsOf(results: Results): Details {
@@ -68,14 +69,18 @@ function readDetails(results: Results): Details {
     metrics.map(parseMetric).flatMap((metric) => {
       if (typeof metric === 'string') return [];
       const value = metricValue(results, metric);
-      // The median of a rare operation is noisy but not biased, and the noise shows between runs.
+      // The median is kept even for a rare operation. It is noisy but not biased, and the test sees that
+      // noise between runs.
       const isKnown = metric.statistic === 'p50' || tooFewOperations(results, metric) === undefined;
       return typeof value === 'number' && value > 0 && isKnown ? [[metric.name, value]] : [];
     }),
   );
 }
 
-/** Returns the metrics in which `side` is clearly worse, worst first, leaving out those that only repeat an earlier one. */
+/**
+ * Returns the metrics in which `side` is clearly worse, worst first, except for metrics whose change an
+ * earlier metric explains.
+ */
 export function clearlyWorse(
   reference: readonly Details[],
   side: readonly Details[],
@@ -98,18 +103,21 @@ export function clearlyWorse(
     return (isHigherBetter(metric) ? high < 0 : low > 0) ? [worse] : [];
   });
   return found
-    .filter((one, at) => !found.slice(0, at).some((earlier) => explains(earlier, one)))
-    .sort((one, other) => factorOf(other) - factorOf(one));
+    .filter((worse, at) => !found.slice(0, at).some((earlier) => explains(earlier, worse)))
+    .sort((worse, other) => factorOf(other) - factorOf(worse));
 }
 
 function isMaterial({ metric, a, b }: Worse, speed: number, tolerance = 0): boolean {
   if (unitOf(metric.statistic) === 'ms' && b - a < latencyGapMsMin) return false;
-  // A faster store may have been given more keys.
+  // A faster store may have been sent more keys, so its memory may grow in proportion to its speed.
   const expected = metric.statistic === 'store_rss_bytes' ? a * Math.max(1, speed) : a;
   return (isHigherBetter(metric) ? 1 - b / a : b / expected - 1) > Math.max(changeMin, tolerance);
 }
 
-/** A higher percentile, or a part of a load, is news only if it changed this many times as much as the rest. */
+/**
+ * A higher percentile, or the metric of one operation or group, is reported separately only if it changed by
+ * at least this many times the factor of the more general metric.
+ */
 const newsFactor = 1.5;
 
 function explains(earlier: Worse, { metric, a, b }: Worse): boolean {

@@ -9,7 +9,10 @@ import { resourcesOfPlan } from '../../load/generator-resources.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
 import { moduleFiles } from '../../stores/module-files.js';
 
-/** Other files that a store's arguments name, such as logs, can change without changing the store. */
+/**
+ * Matches the files in a store's arguments that affect its behaviour. Other files, such as logs, can change
+ * without changing the store.
+ */
 const storeInput = /\.(?:conf|cnf|cfg|ini|ya?ml|toml|json|acl|lua|so|dylib)$/;
 const bundledServer = fileURLToPath(new URL('../../../server/', import.meta.url));
 
@@ -39,7 +42,7 @@ export function measuredFiles({ plan, found }: Pick<PreparedRun, 'plan' | 'found
   return files;
 }
 
-/** Hashes files, and reads one again only after it was modified. */
+/** Hashes files, and reads a file again only after it was modified. */
 export class FileDigests {
   readonly #known = new Map<string, { stamp: string; digest: string }>();
 

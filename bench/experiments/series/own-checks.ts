@@ -1,5 +1,6 @@
-// Carries the conclusions of single runs into a comparison: their thresholds, guarantees and deliveries, and whether
-// the store kept working. No statistics are needed to blame a side for what never happened to the baseline.
+// Carries the conclusions of single runs into a comparison: their thresholds, guarantees and deliveries, and
+// whether the store kept working. No statistics are needed to blame a side for a failure that the baseline
+// never had.
 
 import { ExitCode } from '../../../platform/exit-codes.js';
 import type { Check } from '../../../results/checks.js';
@@ -11,7 +12,10 @@ import { flawsOf } from '../../judge/run-flaws.js';
 
 type OwnCheck = Pick<Check, 'name' | 'outcome' | 'reason' | 'exitCode'>;
 
-/** Returns one check for each that the candidate's runs had to pass. */
+/**
+ * Combines the checks of the candidate's runs by name, and returns one check for each name. A failure is
+ * inconclusive if the baseline failed the same check.
+ */
 export function ownChecks(baseline: readonly Results[], candidate: readonly Results[]): OwnCheck[] {
   const [before, after] = [baseline.flatMap(checksOf), candidate.flatMap(checksOf)];
   return [...new Set(after.map(({ name }) => name))].map((name) => {
@@ -26,9 +30,10 @@ export function ownChecks(baseline: readonly Results[], candidate: readonly Resu
       return having('failed', before).length === 0
         ? { name, outcome: 'failed', reason: reasonOf(failed) }
         : { name, outcome: 'inconclusive', reason: `${reasonOf(failed)}, and the baseline failed too` };
-    // Noise leaves a threshold open now and then, and the other runs make up for that.
+    // Noise sometimes leaves a threshold inconclusive, so it passes if at least as many other runs met it.
     const openMax = open[0]?.kind === 'threshold' ? having('passed').length : 0;
-    // A doubt about the data that only the candidate raises must not slip through a gate without --strict.
+    // A guarantee that the baseline always met, and that is inconclusive for the candidate, sets a nonzero
+    // exit code even without --strict.
     const isNew = open[0]?.kind === 'guarantee' && having('passed', before).length === baseline.length;
     return open.length > openMax
       ? {

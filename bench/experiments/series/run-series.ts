@@ -25,7 +25,7 @@ import { Series } from './series.js';
 import type { SeriesNeeds } from './series-needs.js';
 import { SubjectRecord } from './subject-record.js';
 
-/** Says which kinds have a folder of their own, and which of those `--resume` can continue. */
+/** Says whether each kind of series has a folder of its own, and whether `--resume` can continue it. */
 const kinds = {
   sweep: { hasFolder: true, isResumable: true },
   search: { hasFolder: true, isResumable: true },
@@ -68,13 +68,14 @@ export async function runSeries(
   await subject.checkFiles(needs.files);
   const moduleSets = [...needs.moduleSets.values()];
   // A broken module would otherwise be found only when its side's turn comes.
-  for (const one of moduleSets) await (await import('../../stores/bundled-cluster.js')).checkModules(one);
+  for (const moduleSet of moduleSets)
+    await (await import('../../stores/bundled-cluster.js')).checkModules(moduleSet);
   const { hasFolder, isResumable } = kinds[kind];
   const cautions = [
     ...(await samePrograms(needs.programs, subject.digests)),
     ...sameModules(moduleSets.flatMap(({ modules }) => modules.map(({ path }) => path))),
   ];
-  // The reports of comparisons and suites have these, so that they reach a pull request.
+  // Comparisons and suites put these warnings into their reports instead, so that a pull request shows them.
   if (kind === 'sweep') for (const caution of cautions) warn(`Warning: ${caution}.`);
   const folder = hasFolder ? (given.resume ?? join(base, `${kind}-${newRunId(name)}`)) : base;
   const note = given.quiet ? () => {} : printLine;
@@ -102,7 +103,7 @@ export async function runSeries(
     });
   } finally {
     page?.close();
-    // This only succeeds if the series ended before it wrote anything.
+    // `rmdir` removes only an empty folder, so it succeeds only if the series ended before it wrote anything.
     if (hasFolder) await rmdir(folder).catch(() => {});
   }
   if (given.junit !== undefined)

@@ -4,7 +4,7 @@ import { relative } from 'node:path';
 import { moduleDigest } from '../../stores/module-files.js';
 import type { FileDigests } from './measured-files.js';
 
-/** Returns a warning for each program that has the contents of an earlier one at another path. */
+/** Returns a warning for each program that has the contents of an earlier program at another path. */
 export async function samePrograms(paths: Iterable<string>, digests: FileDigests): Promise<string[]> {
   const firstWith = new Map<string, string>();
   const warnings: string[] = [];
@@ -18,21 +18,27 @@ export async function samePrograms(paths: Iterable<string>, digests: FileDigests
   return warnings;
 }
 
-/** Like `samePrograms`, for modules of the bundled cluster together with the files that they import. */
+/**
+ * Does the same as `samePrograms` for modules of the bundled cluster. A module's contents include the files
+ * that it imports.
+ */
 export function sameModules(paths: Iterable<string>): string[] {
   const modules = [...new Set(paths)].map((path) => ({
     name: relative('.', path),
     digest: moduleDigest(path),
   }));
-  return modules.flatMap((one) => {
-    const first = modules.find(({ digest }) => digest === one.digest)!;
-    return first === one
+  return modules.flatMap((module) => {
+    const first = modules.find(({ digest }) => digest === module.digest)!;
+    return first === module
       ? []
-      : `${first.name} and ${one.name} have the same contents; if they should differ, check the paths`;
+      : `${first.name} and ${module.name} have the same contents; if they should differ, check the paths`;
   });
 }
 
-/** A script is usually the same in two versions of a store, because it only loads or starts the rest. */
+/**
+ * Only binaries are compared. A script is usually the same in two versions of a store, because it only
+ * imports or starts the real code.
+ */
 function isBinary(path: string): boolean {
   const start = Buffer.alloc(1024, 1);
   try {

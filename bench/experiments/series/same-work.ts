@@ -10,17 +10,23 @@ import { mean, pooledInterval, proportionInterval } from '../../statistics/signi
 
 type Part = Work['parts'][number];
 
-/** A series makes many of these tests, and a false alarm fails it. */
+/**
+ * The confidence is high, because a series makes many of these tests, and one false positive fails the
+ * series.
+ */
 const confidence = 0.999;
-/** Smaller differences do not change the work: a tenth of the misses, hits or bytes, or one read in a thousand. */
+/**
+ * The smallest differences that count as different work: a tenth of the misses, hits or bytes, and one read
+ * in a thousand.
+ */
 const gapMin = { relative: 0.1, ofAllReads: 0.001 };
 /** A gap of this many times the minimum needs no estimate of the noise, if every run shows it. */
 const evidentFactor = 4;
-/** Drivers disagree about whether these report a missing key. */
+/** Drivers disagree about whether these operations report a missing key. */
 const writes = ['put', 'delete', 'cas', 'connect', 'deliver'];
 const keepingKeys = ['get', 'put', 'get_own_puts', 'get_or_put', 'cas', 'scan', 'connect', 'deliver'];
 
-/** A comparison asks again after every pair. */
+/** The summaries are cached, because a comparison checks its runs again after every pair. */
 const knownWork = new WeakMap<Results, Work>();
 
 export function workOf(results: Results): Work {
@@ -41,7 +47,7 @@ function summarize(results: Results): Work {
     ({ preload, valueGenerator, operations }) =>
       preload !== undefined &&
       operations.some(
-        (one) => !isDeepStrictEqual(one.valueGenerator ?? valueGenerator, preload.valueGenerator),
+        (operation) => !isDeepStrictEqual(operation.valueGenerator ?? valueGenerator, preload.valueGenerator),
       ),
   );
   const data = loads.map((load) => [
@@ -72,7 +78,8 @@ function partsOf({ config, operations, deliveries = [] }: Results): Part[] {
   const sized = (bytes: number | undefined, count = 0) =>
     bytes !== undefined && count > 0 && { meanBytes: bytes / count };
   const reads = Object.entries(operations).flatMap(([name, statistics]): Part[] => {
-    const verb = config.operations.find((one) => one.name === name)?.operation ?? name.split('.').at(-1)!;
+    const verb =
+      config.operations.find((operation) => operation.name === name)?.operation ?? name.split('.').at(-1)!;
     const { ok, missing, lookups: asked = ok, lookupMisses: missed = missing, returnedBytes } = statistics;
     const found = asked - missed;
     return writes.includes(verb)
@@ -96,7 +103,9 @@ function hashOf(settings: unknown): string {
 }
 
 interface Evidence {
-  /** The same part in each run of the reference and of the side. */
+  /**
+   * The counts of one operation or consuming group, in each run of the reference (`a`) and of the side (`b`).
+   */
   readonly a: readonly Part[];
   readonly b: readonly Part[];
   readonly load: Work;
@@ -170,7 +179,7 @@ function shorterValues({ a, b, load, speed }: Evidence): string | undefined {
   return `${a[0]!.name} got values of ${formatBytes(mean(after))}, against ${formatBytes(mean(before))}`;
 }
 
-/** Whether the runs in `higher` are above those in `lower` by more than the noise between runs. */
+/** Whether the runs in `higher` are above the runs in `lower` by more than the noise between runs. */
 function exceeds(higher: readonly number[], lower: readonly number[], gap: number): boolean {
   const isEvident = Math.min(...higher) - Math.max(...lower) > evidentFactor * gap;
   return isEvident || pooledInterval(lower, higher, confidence).low > 0;

@@ -12,7 +12,7 @@ export class SeriesNeeds {
   readonly files = new Map<string, string>();
   /** The paths of the stores' programs. */
   readonly programs = new Set<string>();
-  /** The distinct sets of modules that the bundled cluster loads, by their JSON text. */
+  /** The distinct sets of modules that the bundled cluster imports, keyed by their JSON text. */
   readonly moduleSets = new Map<string, ModuleSet>();
   needsOwnNetwork = false;
 

@@ -24,7 +24,7 @@ const subjectSchema = z.object({
 });
 type Subject = z.infer<typeof subjectSchema>;
 
-/** Unlike the error of a single run, this one ends the series. */
+/** Unlike the error of a single run, this error stops the series. */
 export class SubjectChangedError extends RkvError {
   override readonly name = 'SubjectChangedError';
 
@@ -46,7 +46,10 @@ export class SubjectRecord {
     this.#earlierStores = structuredClone(subject.stores);
   }
 
-  /** Starts a record, or continues the one in the folder `resume`. Rejects if that was another machine's. */
+  /**
+   * Starts a record, or continues the one in the folder `resume`. Rejects if that record was made on another
+   * machine.
+   */
   static async open(resume: string | undefined, warn: (line: string) => void): Promise<SubjectRecord> {
     const machine = `${cpus()[0]?.model.trim() ?? 'unknown CPU'} × ${cpus().length}`;
     const fresh = new SubjectRecord({ machine, files: {}, stores: {} });
@@ -62,7 +65,7 @@ export class SubjectRecord {
     return new SubjectRecord(earlier);
   }
 
-  /** Adds the files that are new. Rejects if one has changed. */
+  /** Records the digests of new files. Rejects if a recorded file has changed. */
   async checkFiles(files: ReadonlyMap<string, string>): Promise<void> {
     for (const [name, path] of files) {
       const digest = await this.digests.of(path);
