@@ -1,4 +1,4 @@
-// Measures a planned suite within its time, and concludes.
+// Measures a planned suite within its time limit, and derives the conclusion.
 import type { SuiteReport } from '../../../results/suite.js';
 import { groupPlans } from '../../config/client-groups.js';
 import { waitMsMax } from '../../config/time-schema.js';
@@ -32,7 +32,8 @@ export async function assessSuite(
   const startedMs = performance.now();
   const tests = loads.flatMap((load) => gatedMetrics(load, subject)).length;
   const rules = { confidence, tolerance, overallTolerance, subject, tests, loadCount: loads.length };
-  // The series' own deadline would also cut off the profiles.
+  // The suite has a separate deadline, because a deadline on the series would also cut off the profiles that
+  // follow.
   const deadline = new AbortController();
   const hasDeadline = maxTimeMs !== undefined;
   if (hasDeadline) setTimeout(() => deadline.abort(), Math.min(maxTimeMs, waitMsMax)).unref();

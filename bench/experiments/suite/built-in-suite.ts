@@ -1,4 +1,5 @@
-// The form of a built-in suite: a suite file, plus facts about its loads that rkv cannot derive from their commands.
+// Defines a built-in suite, which has the settings of a suite file, plus facts about its loads that rkv
+// cannot derive from their commands.
 
 export interface LoadFacts {
   /** The load only reads, undoes its writes, or overwrites values with others of the same size. */
@@ -7,9 +8,15 @@ export interface LoadFacts {
   readonly missesKeys?: boolean | undefined;
   /** The preload sends its command this many times for key 1, in order. */
   readonly batches?: number | undefined;
-  /** The numbers of keys that the load may use: first that of its own generator, then larger ones. */
+  /**
+   * The numbers of keys that the load may use: first the number that its key generator has, then larger
+   * numbers.
+   */
   readonly keyCounts?: readonly number[] | undefined;
-  /** The number of keys on a running store, which could evict the keys of others to make room for more. */
+  /**
+   * A smaller number of keys for a store that rkv did not start. More keys could make that store evict other
+   * users' data.
+   */
   readonly keysIfRunning?: number | undefined;
 }
 

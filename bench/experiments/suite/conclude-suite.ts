@@ -1,4 +1,5 @@
-// Turns the judgements of a suite's loads into their order in the report, one check for each, and one answer.
+// Turns the judgements of a suite's loads into the sorted rows of the report, one check for each load, and a
+// headline.
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { type Check, conclude } from '../../../results/checks.js';
 import { type LoadReport, loadStates, type SuiteReport } from '../../../results/suite.js';
@@ -47,7 +48,7 @@ export function concludeSuite(
         metrics,
       }),
     ),
-    ...skipped.map((one) => ({ ...one, shape: '', state: 'skipped' as const, pairs: 0, metrics: [] })),
+    ...skipped.map((load) => ({ ...load, shape: '', state: 'skipped' as const, pairs: 0, metrics: [] })),
   ].sort((a, b) => loadStates.indexOf(a.state) - loadStates.indexOf(b.state) || worseness(b) - worseness(a));
   const blocking = new Set(
     measured.filter(({ judgement }) => judgement.isBlocking).map(({ load }) => load.name),
@@ -71,7 +72,7 @@ export function concludeSuite(
   // The mean of one load would only repeat its row.
   const overall = overallTolerance === undefined && found?.members.length === 1 ? undefined : found;
   if (overallTolerance !== undefined) checks.push(overallCheck(overall));
-  // Whatever else is worse in a build that fails is mostly a consequence.
+  // If a check has failed, other regressions are mostly its consequences, so they are not listed.
   if (checks.every(({ outcome }) => outcome !== 'failed'))
     checks.push(...ungatedOf(measured, overall && ungatedOverall(overall, circumstances)));
   const labels = measured[0]!.load.sides.map(({ label }) => label);

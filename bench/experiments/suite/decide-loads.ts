@@ -1,6 +1,6 @@
-// The statistics of a suite: when a load is decided, and which loads are worth another pair. A failure of any load fails
-// the suite, so the failures share the error rate. The suite passes only if every load does, so each pass may use the whole
-// error rate.
+// Decides when a load of a suite has passed or failed, and which loads are worth another pair. A failure of
+// any load fails the suite, so the tests for a failure share the false positive rate. The tests for a pass
+// need no such correction, because the suite passes only if every load passes.
 import { mean } from '../../statistics/index.js';
 import {
   type Decision,
@@ -14,14 +14,24 @@ import { deferredWorkLimits, type PairedSamples } from '../../statistics/paired/
 export interface MetricEvidence {
   readonly samples: PairedSamples;
   readonly rules: DecisionRules;
-  /** Set for the speed of a load whose CPU time decides. It is noisier, and is there to catch a store that waits. */
+  /**
+   * True for the throughput or latency of a load that is decided by CPU time. Such a backstop is noisier than
+   * CPU time, and is gated only to catch a store that sleeps or blocks.
+   */
   readonly isBackstop: boolean;
 }
 
-/** A backstop that is worse by this many standard errors must meet the tolerance itself. */
+/**
+ * A backstop that is worse by this many standard errors must meet the tolerance itself, instead of the looser
+ * `backstopLimit`.
+ */
 const suspiciousErrors = 1.5;
 
-/** A gated mean over the loads gets half of the error rate, so that it can fail after few pairs. */
+/**
+ * Returns the number of tests among which the loads divide the false positive rate. If the mean over the
+ * loads is gated, the number is doubled, which leaves half of the rate to the mean so that it can fail after
+ * few pairs.
+ */
 export function loadTests(suite: { tests: number; overallTolerance: number | undefined }): number {
   return suite.overallTolerance === undefined ? suite.tests : 2 * suite.tests;
 }
@@ -31,8 +41,8 @@ export function overallTests(metrics: number): number {
 }
 
 /**
- * Returns the mean over the loads for each pair in which all of them have a value. Other pairs would give more weight to
- * the loads that were hard to decide.
+ * Returns the mean over the loads for each pair in which every load has a value. Including the other pairs
+ * would give more weight to the loads that were hard to decide.
  */
 export function meansByPair(loads: readonly ReadonlyMap<number, number>[]): Map<number, number> {
   const means = [...(loads[0]?.keys() ?? [])].map(
@@ -41,14 +51,17 @@ export function meansByPair(loads: readonly ReadonlyMap<number, number>[]): Map<
   return new Map(means.filter(([, value]) => Number.isFinite(value)));
 }
 
-/** Returns the confidence that a failure needs if it is one of `tests` that share the error rate. */
+/** Returns the confidence that a failure needs if `tests` tests share the false positive rate. */
 export function failureConfidence(confidence: number, tests: number): number {
   return 1 - (2 * (1 - confidence)) / Math.max(2, tests);
 }
 
 export interface MetricDecision {
   readonly decision: Decision;
-  /** The likely total number of pairs until a failure or a pass. It is infinite if the metric does not lean that way. */
+  /**
+   * Estimates of the total number of pairs that the metric needs to fail, and to pass. An estimate is
+   * infinite unless the mean so far clearly points to that outcome.
+   */
   readonly pairsToFail: number;
   readonly pairsToPass: number;
 }
@@ -60,13 +73,13 @@ export function decideMetric({ samples, rules, isBackstop }: MetricEvidence, tes
   const { mean: effect, deviation, count } = summary;
   const isQuiet = effect <= Math.min(rules.passesUpTo, (suspiciousErrors * deviation) / Math.sqrt(count));
   const passing = isBackstop && isQuiet ? { ...rules, passesUpTo: backstopLimit(rules.passesUpTo) } : rules;
-  const own = passing === rules ? usual : decideEffect(samples, passing);
-  const isWorse = own.interval.low > rules.failsAbove;
+  const lenient = passing === rules ? usual : decideEffect(samples, passing);
+  const isWorse = lenient.interval.low > rules.failsAbove;
   const never = Number.POSITIVE_INFINITY;
-  // A mean this close to its limit would take hundreds of pairs.
+  // A mean within a third of a standard deviation of its limit would take hundreds of pairs to decide.
   const isClear = (distance: number): boolean => distance > deviation / 3;
   return {
-    decision: isWorse || own.state === 'biased' ? decideEffect(samples, strictRules) : own,
+    decision: isWorse || lenient.state === 'biased' ? decideEffect(samples, strictRules) : lenient,
     pairsToFail:
       (isClear(effect - rules.failsAbove) &&
         pairsToDecide(summary, { ...strictRules, passesUpTo: -never })) ||
@@ -89,22 +102,32 @@ export interface Outlook extends Omit<MetricDecision, 'decision'> {
 
 export function outlookOf(metrics: readonly MetricDecision[], pairs: number): Outlook {
   const states = metrics.map(({ decision }) => decision.state);
-  const pairsToFail = Math.min(...metrics.map((one) => one.pairsToFail));
-  const outlook = { pairs, pairsToFail, pairsToPass: Math.max(...metrics.map((one) => one.pairsToPass)) };
+  const pairsToFail = Math.min(...metrics.map((metric) => metric.pairsToFail));
+  const outlook = {
+    pairs,
+    pairsToFail,
+    pairsToPass: Math.max(...metrics.map((metric) => metric.pairsToPass)),
+  };
   if (states.includes('failed')) return { ...outlook, state: 'failed' };
   if (states.every((state) => state === 'passed')) return { ...outlook, state: 'passed' };
   // CPU time includes deferred work, so it can still fail after the speed has proved to be biased.
-  const mayFail = metrics.some((one) => one.decision.state === 'open' && Number.isFinite(one.pairsToFail));
+  const mayFail = metrics.some(
+    (metric) => metric.decision.state === 'open' && Number.isFinite(metric.pairsToFail),
+  );
   return { ...outlook, state: states.includes('biased') && !mayFail ? 'stuck' : 'open' };
 }
 
-/** A load is near its decision if it needs at most this many pairs, or this many more than it has. */
+/**
+ * A load is close to a decision if it needs at most `pairsToFail` or `pairsToPass` pairs in total.
+ * `morePairs` is the number of extra pairs that a likely failure may get.
+ */
 const near = { pairsToFail: 20, pairsToPass: 8, morePairs: 4 };
 
 /**
- * Returns the loads for the next pair, or none if the suite is over. Every load is screened. Likely failures then go
- * first, because after a failure nobody needs to wait for the loads that sit at the tolerance. `overall` is the mean over
- * the loads if it is gated, which gains only from a pair that has all of its members.
+ * Returns the loads to measure in the next pair, or an empty list if the suite is finished. Every open load
+ * first gets a minimum number of pairs. Loads that are likely to fail then take priority, because after a
+ * failure nobody needs to wait for the loads that are close to the tolerance. `overall` is the mean over the
+ * loads, if that mean is gated. Only a pair that measures all of its members adds to it.
  */
 export function nextLoads<Load extends { readonly outlook: Outlook }>(
   loads: readonly Load[],

@@ -1,5 +1,5 @@
-// Applies a suite file's settings to a built-in load. rkv trusts built-in commands to stay under the key prefix, so the
-// result counts as built in only if the file has changed and added no command.
+// Applies a suite file's settings to a built-in load. rkv trusts built-in commands to stay under the key
+// prefix, so the result counts as built in only if the file neither changes nor adds a command.
 import { overlaid } from '../../config/config-layer.js';
 import type { BenchConfigInput } from '../../config/schema.js';
 import type { BuiltInLoad, BuiltInSuite, LoadFacts } from './built-in-suite.js';
@@ -15,7 +15,10 @@ interface InheritedLoad extends LoadFacts {
 export const operationKeys: readonly string[] = ['workload', 'operations', 'command', 'commands', 'groups'];
 const commandKeys: readonly string[] = [...operationKeys, 'preload', 'setup', 'teardown'];
 
-/** As within one file, a load overrides a top level. At each of the two levels, the file overrides the built-in suite. */
+/**
+ * A load's settings override top-level settings, as they do within one file. At each of these two levels, the
+ * file overrides the built-in suite.
+ */
 export function inheritLoad(
   builtIn: { suite: BuiltInSuite; load: BuiltInLoad },
   file: { top: Settings; load: Settings },

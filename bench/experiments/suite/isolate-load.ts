@@ -8,18 +8,24 @@ import type { SeriesRun } from '../series/series.js';
 
 export type Isolation =
   /**
-   * With `restart`, the plan leaves data behind, and the next load needs new processes. With `flushes`, the data is known
-   * to end with the process, so the last load of a pair needs no cleanup.
+   * With `restart`, the plan leaves its data in the store, so the next load needs new processes. With
+   * `flushes`, the data is known to disappear when the store exits, so the last load of a pair needs no
+   * cleanup.
    */
   | { readonly kind: 'cleans up' | 'flushes' | 'restart'; readonly plan: BenchPlan }
   | { readonly kind: 'impossible'; readonly reason: string };
 
 /** Deleting more keys than this one by one takes longer than starting most stores. */
 const deletedKeysMax = 5000;
-/** Any other program could be a proxy for a store that holds real data. */
+/**
+ * Only these stores are sent FLUSHALL. Any other program could be a proxy for a store that holds real data.
+ */
 const flushedDefinitions = ['redis', 'valkey'];
 
-/** `listsKeys` says whether the store can delete by prefix. A built-in load is known to write only under its prefix. */
+/**
+ * `listsKeys` says whether the store can delete by prefix. A built-in load is known to write only keys that
+ * start with its key prefix.
+ */
 export function isolateLoad(
   { plan, found: { driver } }: SeriesRun,
   { listsKeys, isBuiltIn }: { listsKeys: boolean; isBuiltIn: boolean },
@@ -44,7 +50,7 @@ export function isolateLoad(
   if ((plan.setup ?? plan.teardown) !== undefined) return impossible('it has setup or teardown commands');
   if (stray !== undefined) return impossible(`${stray} may write outside the key prefix`);
   if (Number.isFinite(keys)) return cleaning;
-  // A store without an address or a path is taken to end with its thread.
+  // A store without an address or a path is assumed to lose its data when its thread exits.
   if (!isExistingStore(loads[0]!, driver) && plan.driverOptions.path === undefined)
     return { kind: 'restart', plan };
   return impossible(

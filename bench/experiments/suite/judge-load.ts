@@ -1,5 +1,6 @@
-// Judges one load from its pairs, without side effects. The outcomes come from the judge of every comparison, which gets
-// the load's share of the error rate and the bound on throughput. This file adds whether more pairs could help.
+// Judges one load from its pairs, without side effects. The outcomes come from `judgeSide`, as in every
+// comparison, which here gets the load's share of the false positive rate and a looser limit for throughput.
+// This file also decides whether more pairs could help.
 import type { SuiteMetric } from '../../../results/suite.js';
 import type { Metric } from '../../statistics/index.js';
 import { pairsMin } from '../../statistics/paired/decide-effect.js';
@@ -56,8 +57,8 @@ export function judgeLoad(load: SuiteLoad, byNumber: LoadPairs, rules: SuiteRule
   const measured = { labels: load.sides.map(({ label }) => label), pairs };
   const estimates = effects.map((effect) => estimateOf(effect, measured, gated));
   // Where CPU time decides, a saturated generator cannot hide a regression.
-  const [base, side] = sidesIn(measured).map((one) =>
-    hasBackstop ? { ...one, runs: one.runs.map(withoutBusyFlaw) } : one,
+  const [base, side] = sidesIn(measured).map((unfiltered) =>
+    hasBackstop ? { ...unfiltered, runs: unfiltered.runs.map(withoutBusyFlaw) } : unfiltered,
   ) as [Side, Side];
   const judged = judgeSide(
     base,
@@ -68,12 +69,14 @@ export function judgeLoad(load: SuiteLoad, byNumber: LoadPairs, rules: SuiteRule
       confidence,
       tolerance,
       gated,
-      // The test of error rates allows one look, so each look gets a shrinking share of the error rate.
+      // The test of error rates is valid only if it is made once, but it is repeated after every pair. Each
+      // repetition therefore gets a smaller share of the false positive rate.
       errorConfidence: failureConfidence(confidence, loadTests(rules) * count * (count + 1)),
       ungatedConfidence: ungatedConfidence(confidence, rules.loadCount),
     },
   );
-  // A few brief runs can lack a rare operation, or differ by accident, so only errors count at once.
+  // A few brief runs can lack a rare operation, or differ by accident, so a load is stopped before `pairsMin`
+  // pairs only if operations failed.
   if (count >= pairsMin || pairs.at(-1)!.runs.some(({ results }) => results.total.failed > 0)) {
     const breakdown = breakdownOf(judged, [base, side]);
     if (breakdown !== undefined) return withoutSamples(breakdown.state, breakdown.reason, count);
@@ -87,12 +90,18 @@ export function judgeLoad(load: SuiteLoad, byNumber: LoadPairs, rules: SuiteRule
   return { ...stateOf(judged, effects, estimates), metrics, effects, ungated: judged.ungated };
 }
 
-/** The loads share one half of the error rate for what is not gated, and the mean over them gets the other. */
+/**
+ * Returns the confidence for the tests of metrics that are not gated. The loads share one half of the false
+ * positive rate, and the mean over the loads gets the other half.
+ */
 export function ungatedConfidence(confidence: number, loads: number): number {
   return 1 - (1 - confidence) / (2 * loads);
 }
 
-/** Says why speed does not matter any more, or returns undefined. */
+/**
+ * Says why the load is broken or its runs are unusable, which makes its speed irrelevant. Otherwise returns
+ * undefined.
+ */
 function breakdownOf({ outright, rows }: JudgedSide, [base, side]: readonly [Side, Side]) {
   const errors = rows.filter(({ metric }) => metric.endsWith('errors'));
   const failure = [...outright, ...errors].find(({ outcome }) => outcome === 'failed');
@@ -107,8 +116,8 @@ function stateOf(
   estimates: readonly Estimate[],
 ): Omit<Judgement, 'metrics'> {
   const outlook = outlookOf(effects, effects[0]!.decision.summary.count);
-  const own = rows.filter((row) => effects.some(({ metric }) => metric.name === row.metric));
-  if (own.some(({ outcome }) => outcome === 'failed')) return { state: 'worse', outlook };
+  const effectRows = rows.filter((row) => effects.some(({ metric }) => metric.name === row.metric));
+  if (effectRows.some(({ outcome }) => outcome === 'failed')) return { state: 'worse', outlook };
   if (outlook.state === 'open' || outlook.state === 'stuck') {
     const first = effects.findIndex(({ decision }) => decision.state !== 'passed');
     const reason = estimates.find(
@@ -121,8 +130,10 @@ function stateOf(
       ...(reason && { reason }),
     };
   }
-  // The intervals have decided, so only a flaw is in the way, and more pairs cannot remove it.
-  const blocked = own.find(({ isExcused }) => isExcused) ?? own.find(({ outcome }) => outcome !== 'passed');
+  // The intervals have decided, so only a flaw of the runs can block the outcome, and more pairs cannot
+  // remove a flaw.
+  const blocked =
+    effectRows.find(({ isExcused }) => isExcused) ?? effectRows.find(({ outcome }) => outcome !== 'passed');
   if (blocked !== undefined)
     return {
       ...withoutSamples('undecided', blocked.reason, outlook.pairs),
@@ -134,7 +145,10 @@ function stateOf(
   return { state: isBetter(effects[0]!) ? 'better' : 'passed', outlook };
 }
 
-/** Long slices guard the speed against deferred work. A load whose CPU time is about to fail does not need them. */
+/**
+ * Long slices reveal deferred work, which makes a store look faster in short slices. A load whose CPU time is
+ * likely to fail does not need them.
+ */
 function wantsLongSlice(effects: readonly JudgedEffect[], { pairs }: Outlook): boolean {
   if (effects.some(({ metric, pairsToFail }) => isCpu(metric) && Number.isFinite(pairsToFail))) return false;
   return effects.some(({ decision, samples }) => {

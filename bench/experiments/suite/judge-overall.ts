@@ -56,7 +56,7 @@ export function judgeOverall<Load extends MeasuredLoad>(
     pairs,
     tolerance: rules.overallTolerance ?? null,
     state: outlook.state === 'failed' ? 'worse' : outlook.state === 'passed' ? passed : 'undecided',
-    metrics: worstFirst(judged.map((one) => one.report)),
+    metrics: worstFirst(judged.map((judgedMean) => judgedMean.report)),
   } as const;
   return { members, outlook, report };
 }
@@ -67,7 +67,7 @@ function membersOf<Load extends MeasuredLoad>(
   { tolerance = defaultMargin }: SuiteRules,
 ): Load[] {
   const usable = loads.filter(
-    (one) => timeEffects(one).length > 0 && one.judgement.outlook.state !== 'stuck',
+    (load) => timeEffects(load).length > 0 && load.judgement.outlook.state !== 'stuck',
   );
   const tightest = Math.max(tolerance, Math.min(...usable.map(({ load }) => load.tolerance ?? tolerance)));
   return usable.filter(({ load }) => (load.tolerance ?? tolerance) <= tightest);
@@ -78,8 +78,10 @@ function timeEffects({ judgement }: MeasuredLoad): NonNullable<Judgement['effect
 }
 
 function judgeMean(members: readonly MeasuredLoad[], metric: Metric, suite: SuiteRules, metricCount: number) {
-  const parts = members.flatMap((one) =>
-    timeEffects(one).flatMap((effect) => (effect.metric.name === metric.name ? { ...one, effect } : [])),
+  const parts = members.flatMap((member) =>
+    timeEffects(member).flatMap((effect) =>
+      effect.metric.name === metric.name ? { ...member, effect } : [],
+    ),
   );
   const isDisturbed = parts.some(({ effect }) => effect.undisturbed !== undefined);
   const logsOf = (isUndisturbed: boolean, side: 0 | 1): Map<number, number> =>
@@ -125,8 +127,9 @@ function judgeMean(members: readonly MeasuredLoad[], metric: Metric, suite: Suit
 }
 
 /**
- * Looks at all loads together for what a brief run shows only now and then, or only a little: stalls and memory. The
- * longest latency of a pair is that of any load, and its memory is the mean over the loads.
+ * Pools all loads to find regressions that one brief run shows only rarely or weakly: stalls and memory
+ * growth. For each pair, it takes the highest latency of any load, and the geometric mean of the memory over
+ * the loads.
  */
 export function ungatedOverall({ members }: Overall, rules: SuiteRules): Check[] {
   const pooled = [0, 1].map((side): Details[] => {

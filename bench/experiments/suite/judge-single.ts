@@ -1,4 +1,4 @@
-// Sums up the runs of one load on one store, without side effects.
+// Summarizes the runs of one load on one store, without side effects.
 import { groupPlans } from '../../config/client-groups.js';
 import { unusableReason } from '../../judge/evidence.js';
 import { isHigherBetter, mean, wholeRunMetric } from '../../statistics/index.js';
@@ -10,10 +10,10 @@ import { withoutBusyFlaw } from '../series/busy-client.js';
 import { byPair, type Judgement, type LoadPairs, withoutSamples } from './judgement.js';
 import type { SuiteLoad } from './plan-suite.js';
 
-/** A store by itself is measured this many times. */
+/** In a suite on a single store, each load is measured this many times. */
 const singleRuns = 3;
 
-/** Speed comes from the long slices, which are uninterrupted. */
+/** Throughput and latency are taken from the long slices, which are uninterrupted. */
 export function judgeSingle(load: SuiteLoad, pairs: LoadPairs): Judgement {
   const all = [...pairs.values()].map(({ runs }) => runs[0]!.results);
   const unusable = unusableReason(all);

@@ -10,12 +10,12 @@ export interface SideError {
   readonly reason: string;
 }
 
-/** These errors say nothing about a store's commands, even if both sides have them. */
+/** These errors do not show that a store lacks a command, even if both sides report them. */
 const notAnswered = /timeout|timed out|connection|connect|ECONN|EPIPE|stopped unexpectedly|exited/i;
 
 /**
- * Judges a load that at least one side could not run. `errors` is in the order of the sides. Only the first visit can show
- * that a command is missing.
+ * Judges a load that at least one side could not run. `errors` is in the order of the sides. A load is
+ * skipped for a missing command only the first time that it is measured (`isFirst`).
  */
 export function judgeErrors(load: SuiteLoad, errors: readonly SideError[], isFirst: boolean): Judgement {
   const [error, other] = errors as [SideError, SideError?];
@@ -30,10 +30,13 @@ export function judgeErrors(load: SuiteLoad, errors: readonly SideError[], isFir
   return withoutSamples(error.side === load.sides.length - 1 ? 'broken' : 'undecided', reason);
 }
 
-/** The numbers in a message, such as that of the records loaded so far, differ by chance. */
-function isSameRejection(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((text) => text.replace(/\d[\d,]*/g, '0'));
-  return a === b && !notAnswered.test(one);
+/**
+ * Numbers in the messages are ignored, because counts such as the records preloaded so far vary from run to
+ * run.
+ */
+function isSameRejection(reason: string, other: string): boolean {
+  const [a, b] = [reason, other].map((text) => text.replace(/\d[\d,]*/g, '0'));
+  return a === b && !notAnswered.test(reason);
 }
 
 export function rejections({ runs }: Pair): SideError[] {
@@ -43,7 +46,11 @@ export function rejections({ runs }: Pair): SideError[] {
   });
 }
 
-/** Returns the error of an operation that never succeeded. A rare one may only have been unlucky. */
+/**
+ * Returns the error of an operation that never succeeded. A rare operation may fail every time by accident,
+ * so its error counts only if it says that the command is unsupported, or if no other operation succeeded
+ * either.
+ */
 function rejectionIn({ errors, operations, total }: Results): string | undefined {
   const error = errors.find(
     ({ operation, code, example }) =>

@@ -1,4 +1,4 @@
-// What is known about one load, or about the mean over the loads, after some pairs.
+// Describes what is known about one load, or about the mean over the loads, after some pairs.
 import type { Check } from '../../../results/checks.js';
 import { oneLine } from '../../../results/format.js';
 import type { LoadReport, SuiteMetric } from '../../../results/suite.js';
@@ -26,16 +26,19 @@ export type LoadPairs = ReadonlyMap<number, Pair>;
 export interface Judgement
   extends Pick<LoadReport, 'state' | 'reason' | 'failed' | 'returnedLess' | 'metrics'> {
   readonly outlook: Outlook;
-  /** The effects on the gated metrics, if the load has all of them. */
+  /** The effects on the gated metrics, if every one of those metrics was measured. */
   readonly effects?: readonly (PairedEffect & { readonly isBackstop: boolean })[];
-  /** What is clearly worse, but not gated. */
+  /** The checks of the metrics that are clearly worse, but not gated. */
   readonly ungated?: readonly Check[];
   readonly wantsLongSlice?: boolean;
-  /** Set if the load must not slip through a gate without --strict, although it did not fail. */
+  /** Set if the undecided load causes a nonzero exit code even without --strict. */
   readonly isBlocking?: boolean;
 }
 
-/** Without a reason, more pairs are needed. With one, the load is finished. */
+/**
+ * Returns a judgement that has no metrics. Without a `reason`, the load needs more pairs. With a `reason`,
+ * the load is not measured again.
+ */
 export function withoutSamples(state: LoadReport['state'], reason?: string, pairs = 0): Judgement {
   const never = Number.POSITIVE_INFINITY;
   const progress = reason === undefined ? 'open' : state === 'broken' ? 'failed' : 'stuck';
@@ -48,7 +51,10 @@ export function withoutSamples(state: LoadReport['state'], reason?: string, pair
   };
 }
 
-/** The runs of a suite have no folders, so their names mean nothing to the reader. */
+/**
+ * Removes the run's ID from a reason. The runs of a suite have no folders, so their IDs mean nothing to the
+ * reader.
+ */
 export function reasonText(reason: string): string {
   return oneLine(reason.replace(/in run \S+, /, ''), 300);
 }
@@ -56,8 +62,10 @@ export function reasonText(reason: string): string {
 /** Returns one entry for each pair of the suite, up to the last one that has values. */
 export function byPair(values: ReadonlyMap<number, readonly number[]>): SuiteMetric['pairValues'] {
   return Array.from({ length: Math.max(0, ...values.keys()) }, (_, index) => {
-    const own = values.get(index + 1);
-    return own?.every((value) => value > 0) ? own.map((value) => Number(value.toPrecision(6))) : null;
+    const pairValues = values.get(index + 1);
+    return pairValues?.every((value) => value > 0)
+      ? pairValues.map((value) => Number(value.toPrecision(6)))
+      : null;
   });
 }
 
@@ -76,15 +84,19 @@ export function changeReport(
   return { ...shown(measured), outcome, ...(undisturbed && { undisturbed: shown(undisturbed) }) };
 }
 
-/** Sorts by outcome, and then by size. Of metrics that passed, the first stays in front unless a later one is clearly worse. */
+/**
+ * Sorts the metrics by outcome, and then by the size of the regression. Among metrics that passed, the first
+ * metric stays in front unless a later one is clearly worse.
+ */
 export function worstFirst(metrics: readonly SuiteMetric[]): SuiteMetric[] {
   const rankOf = ({ change }: SuiteMetric): number =>
     ['failed', 'inconclusive', 'passed'].indexOf(change!.outcome);
-  const sizeOf = (one: SuiteMetric): number => {
-    const { effect, interval } = one.change!.undisturbed ?? one.change!;
-    if (one.change!.outcome !== 'passed' || one === metrics[0]) return regressionOf(one.metric, effect);
+  const sizeOf = (candidate: SuiteMetric): number => {
+    const { effect, interval } = candidate.change!.undisturbed ?? candidate.change!;
+    if (candidate.change!.outcome !== 'passed' || candidate === metrics[0])
+      return regressionOf(candidate.metric, effect);
     const ends = interval === null ? [] : [interval.low, interval.high];
-    const least = Math.min(...ends.map((end) => regressionOf(one.metric, end)));
+    const least = Math.min(...ends.map((end) => regressionOf(candidate.metric, end)));
     return least > 0 ? least : Number.MIN_SAFE_INTEGER;
   };
   return metrics.toSorted((a, b) => rankOf(a) - rankOf(b) || sizeOf(b) - sizeOf(a));

@@ -4,15 +4,15 @@ import type { BuiltInSuite } from './built-in-suite.js';
 const reads = { operations: [['get', 1]], preload: true, keepsData: true };
 const updates = { operations: [['put', 1]], preload: true, keepsData: true };
 const inserts = { operations: [['put', 1]], keyGenerator: 'insert_sequence:1' };
-/** Deletes alone would empty the store, and sooner on the faster side. */
+/** Deletes alone would empty the store, and would empty the faster side sooner. */
 const deletes = { operations: [{ name: 'put_delete', weight: 1, steps: ['put', 'delete'] }] };
 const absent = { outcomes: { missing: 'ok' } };
-/** An empty store would answer without a search. */
+/** These loads have a preload, because an empty store would report a missing key without searching for it. */
 const misses = { ...absent, preload: true, missesKeys: true, keepsData: true };
 
 const large = { valueGenerator: 'fixed_bin:16384', keyGenerator: 'uniform_int:200' };
 const hot = { keyGenerator: 'uniform_int:1' };
-/** With the most keys, the data is far larger than a CPU's caches. */
+/** At the largest of `keyCounts`, the data is far larger than a CPU's caches. */
 const spread = {
   keyGenerator: 'uniform_int:20000',
   valueGenerator: 'fixed_bin:256',
@@ -44,7 +44,7 @@ export const kvSuite: BuiltInSuite = {
     'update-large': { ...updates, ...large },
     'insert-delete': { ...deletes, ...absent },
     'insert-delete-large': { ...deletes, ...absent, ...large },
-    // With a preload of its own, this load first checks that the keys which it deletes do not exist.
+    // This load does not share a preload, so that rkv first checks that the keys to delete do not exist.
     'delete-missing': { operations: [['delete', 1]], ...misses, keepsData: false },
     'mixed-1-worker': { ...mixed, workers: 1 },
     'mixed-64-workers': { ...mixed, workers: 64 },

@@ -18,7 +18,9 @@ export function matchingNames(names: readonly string[], lists: readonly string[]
   return new Set(matched);
 }
 
-/** `*` stands for any text. A regular expression would backtrack for minutes on a pattern with many of them. */
+/**
+ * `*` stands for any text. A regular expression would backtrack for minutes on a pattern with many asterisks.
+ */
 function matches(name: string, pattern: string): boolean {
   const [first = '', ...middle] = pattern.split('*');
   const last = middle.pop();

@@ -1,5 +1,5 @@
-// Describes what a load's result depends on besides its commands. One hot key in a deep pipeline and many keys without
-// one can move in opposite directions.
+// Describes what a load's result depends on besides its commands. The same change can speed up a load with
+// one hot key and a deep pipeline, and slow down a load with many keys and no pipeline.
 import { counted } from '../../../results/format.js';
 import { formatBytes, formatCount } from '../../../results/text/formats.js';
 import type { GroupPlan } from '../../config/bench-plan.js';
@@ -26,7 +26,9 @@ function dataText({ keyGenerator, valueGenerator, operations, preload }: GroupPl
       (command) => command === undefined || commandText(command.written ?? '').includes(placeholder),
     );
   if (!uses('{') && !uses('__')) return 'no generated keys';
-  const counts = operations.map((one) => keyRangeOf(one.keyGenerator ?? keyGenerator)?.count ?? Number.NaN);
+  const counts = operations.map(
+    (operation) => keyRangeOf(operation.keyGenerator ?? keyGenerator)?.count ?? Number.NaN,
+  );
   const count = (keyGenerator[0] === 'constant' ? 1 : Math.max(...counts)) * keysPerRecord(preload);
   const keys = count === 1 ? '1 key' : `${Number.isFinite(count) ? formatCount(count) : 'unbounded'} keys`;
   const members = preload === undefined ? 0 : membersOf(preload);
@@ -35,7 +37,7 @@ function dataText({ keyGenerator, valueGenerator, operations, preload }: GroupPl
   return kind === 'fixed_bin' && uses('{value}') ? `${keys} of ${formatBytes(Number(size))}` : keys;
 }
 
-/** A preload with MSET writes several keys for each generated one. */
+/** A preload with MSET writes several keys for each generated key. */
 function keysPerRecord(preload: GroupPlan['preload']): number {
   const [name, ...words] = preload?.command?.commands[0] ?? [];
   return String(name).toLowerCase() === 'mset' ? Math.ceil(words.length / 2) : 1;

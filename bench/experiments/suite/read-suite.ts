@@ -21,14 +21,14 @@ export interface WrittenLoad extends LoadFacts {
   readonly config: BenchConfigInput;
   readonly metrics: readonly string[] | undefined;
   readonly tolerance?: number | undefined;
-  /** Whether every command of the load is that of a built-in suite. */
+  /** Whether every command of the load comes from a built-in suite. */
   readonly isBuiltIn: boolean;
   /** Whether the suite file sets the load's warm-up. */
   readonly hasGivenWarmUp?: boolean;
 }
 
 export interface WrittenSuite {
-  /** The built-in suite that this one is, or extends. */
+  /** The built-in suite that was chosen, or that the suite file extends. */
   readonly base: BuiltInName | undefined;
   /** The names of all loads, including the excluded ones. */
   readonly names: readonly string[];
@@ -87,7 +87,10 @@ async function readFile(file: string): Promise<unknown> {
   );
 }
 
-/** Counts the loads at the start of a YAML file. A full parse compares all names in pairs, which can take minutes. */
+/**
+ * Counts the loads at the start of a YAML file. A full parse checks every name against every other for
+ * duplicates, which can take minutes.
+ */
 async function countFirstLoads(file: string): Promise<number> {
   const { isMap, parseDocument } = await import('yaml');
   const start = readFileSync(file).toString('utf8', 0, previewBytes);

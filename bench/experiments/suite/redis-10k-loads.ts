@@ -41,14 +41,20 @@ const places = collection(
   `GEOADD {key} ${members((number, digits) => `13.${digits} 52.{batch} m${number}`)}`,
 );
 const entries = members((number) => `XADD {key} ${number}-1 text ${text}`, ' ; ');
-/** All entries are pending in the group g00. Creating a group twice is an error, so each batch creates another one. */
+/**
+ * All entries are pending in the group g00. Creating a group twice is an error, so each batch creates a group
+ * with a new name.
+ */
 const stream = collection(
   `${entries} ; XGROUP CREATE {key} g{batch} 0 ; XREADGROUP GROUP g00 c COUNT 100 STREAMS {key} >`,
 );
 
-/** Any member's number. */
+/** The number of a random member. */
 const any = '{int:10000:19999}';
-/** A number between 30% and 70% of the members, which a search from either end reaches late. */
+/**
+ * The number of a member between 30% and 70% of the way through the collection, which a search from either
+ * end reaches late.
+ */
 const deep = '{int:13000:16999}';
 const offset = '{int:3000:6999}';
 /** The first two digits of an index between 3,000 and 7,000. */

@@ -1,7 +1,7 @@
-// The built-in suite for Redis and Valkey, in the groups of the command reference. Every load keeps the size of its data
-// constant, so that a faster side does not end up with different work. Every key and channel contains {key}, which gets
-// the prefix. A type is "small" or "large" by the default limits of its compact encoding. A command
-// that an older version lacks has a load of its own, so that only this load is skipped.
+// The built-in suite for Redis and Valkey, grouped as in the Redis command reference. Every load keeps the
+// size of its data constant, so that a faster side does not end up with different work. Every key and channel
+// contains {key}, which gets the prefix. A type is "small" or "large" by the default limits of its compact
+// encoding. A command that an older version lacks has a load of its own, so that only this load is skipped.
 import { createHash } from 'node:crypto';
 import type { BuiltInLoad, BuiltInSuite } from './built-in-suite.js';
 import { redis10kLoads } from './redis-10k-loads.js';
@@ -27,7 +27,7 @@ const fill = {
 const strings = data(1000, fill.string);
 const tenStrings = `MSET ${repeated(10, (i) => `{key}:${i} {value}`)}`;
 const oneOfTen = '{key}:{int:1:10}';
-/** These take about 130 MB, several times the size of a CPU's caches. */
+/** These strings take about 130 MB, several times the size of a CPU's caches. */
 const manyStrings = { ...data(12_000, tenStrings), valueGenerator: 'fixed_bin:1000', keysIfRunning: 1000 };
 const largeStrings = { ...data(100, fill.string), valueGenerator: 'fixed_bin:32768' };
 const bitmaps = {

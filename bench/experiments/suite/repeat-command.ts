@@ -7,7 +7,10 @@ import { defaultConfidence } from '../compare/compare-line.js';
 
 const outputOnly: readonly string[] = ['results', 'name'];
 
-/** The result ends with `--load`, and lacks the flags that only choose the output. */
+/**
+ * The command ends with `--load`, so that a load's name can be appended. It omits the flags that only choose
+ * the output.
+ */
 export function repeatCommand(command: 'run' | 'compare', given: CompareLine): string {
   const names = [
     ...(['base', 'build'] as const),

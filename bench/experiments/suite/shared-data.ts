@@ -6,7 +6,10 @@ import { groupOf, type Metric } from '../../statistics/metric.js';
 import type { PlannedSide } from '../compare/comparison-sides.js';
 import type { WrittenLoad } from './read-suite.js';
 
-/** Returns a value that is equal for loads that can share their data, or undefined if the load needs its own. */
+/**
+ * Returns a value that is equal for loads that can share their data, or undefined if the load needs a preload
+ * of its own.
+ */
 export function sharedDataOf(
   { isBuiltIn, keepsData }: WrittenLoad,
   sides: readonly PlannedSide[],
@@ -27,7 +30,7 @@ export function sharedDataOf(
       load.randomSeed,
     ]),
   );
-  // The data of a built-in load is removed by other rules than that of a user's load.
+  // A built-in load never shares data with a user's load, because their data is removed by different rules.
   return createHash('sha256').update(JSON.stringify({ isBuiltIn, preloads })).digest('hex').slice(0, 16);
 }
 

@@ -1,4 +1,4 @@
-// Words the first line of a suite's report. It claims only what was shown.
+// Writes the first line of a suite's report. The line claims only what the measurements showed.
 import type { Check } from '../../../results/checks.js';
 import { counted, percent } from '../../../results/format.js';
 import type { LoadReport, OverallReport, SuiteMetric, SuiteReport } from '../../../results/suite.js';
@@ -14,7 +14,10 @@ interface Findings
   readonly isInterrupted: boolean;
 }
 
-/** Fewer failed loads than this explain the overall change by themselves. */
+/**
+ * The headline gives the overall change only if at least this many loads failed. Fewer loads explain that
+ * change by themselves.
+ */
 const togetherMin = 5;
 
 export function suiteHeadline(findings: Findings): string {
@@ -87,10 +90,13 @@ function passText({
   return `${side} uses at most ${cost} than ${base} ${scope}, and has at most ${speed}${inAll ? ` (${percent(inAll.share)} overall)` : ''}${rest}`;
 }
 
-/** Returns the largest regression that an interval leaves open, rounded up, if that is beyond the tolerance. */
+/**
+ * Returns the largest regression that an interval does not rule out, rounded up, if that regression is beyond
+ * the tolerance.
+ */
 function looseBound(some: readonly Pick<LoadReport, 'metrics'>[], tolerance: number) {
   const [widest] = some
-    .flatMap(({ metrics }) => metrics.map((one) => ({ metric: one.metric, share: boundOf(one) })))
+    .flatMap(({ metrics }) => metrics.map((metric) => ({ metric: metric.metric, share: boundOf(metric) })))
     .sort((a, b) => b.share - a.share);
   if (widest === undefined || widest.share <= tolerance) return undefined;
   const step = widest.share < 0.1 ? 1000 : 100;

@@ -1,16 +1,17 @@
-// Combines the tolerances of the flags with those of a suite file.
+// Combines the tolerances from the command line with the tolerances in a suite file.
 import type { Tolerances } from '../compare/tolerances.js';
 import { matchingNames } from './load-patterns.js';
 import type { WrittenSuite } from './read-suite.js';
 
 interface SuiteTolerances extends Omit<Tolerances, 'named'> {
-  /** Has only the loads with a tolerance of their own. */
+  /** This map has only the loads with a tolerance of their own. */
   readonly byLoad: ReadonlyMap<string, number>;
 }
 
 /**
- * A tolerance that names a load wins over a plain one, and among equals a flag wins over the file. Throws a
- * ConfigurationError if a pattern matches no load, not even one that is left out.
+ * A tolerance that names a load overrides a plain tolerance. Between two tolerances of the same kind, the
+ * flag overrides the file. Throws a ConfigurationError if a pattern matches none of the suite's loads,
+ * including the excluded loads.
  */
 export function suiteTolerances(
   { names, loads, tolerances }: WrittenSuite,
