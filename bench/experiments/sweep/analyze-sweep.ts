@@ -60,18 +60,18 @@ function requestedChecks(sweep: MeasuredSweep): Check[] {
   const byName = new Map<string, { run: SweepRun; check: Check }[]>();
   for (const run of sweep.runs)
     for (const check of run.checks) {
-      const own = byName.get(check.name) ?? [];
-      own.push({ run, check });
-      byName.set(check.name, own);
+      const occurrences = byName.get(check.name) ?? [];
+      occurrences.push({ run, check });
+      byName.set(check.name, occurrences);
     }
   const unusable = sweep.runs.find((run) => !isUsable(run));
   const hasGaps = sweep.runs.length < plannedRuns(sweep) || unusable !== undefined;
   const example = unusable
     ? `, first ${cellName(sweep, unusable)}: ${unusable.reason ?? unusable.verdict}`
     : '';
-  return [...byName.values()].map((own) => {
-    const outcome = combineOutcomes(own.map(({ check }) => check.outcome));
-    const same = own.filter(({ check }) => check.outcome === outcome);
+  return [...byName.values()].map((occurrences) => {
+    const outcome = combineOutcomes(occurrences.map(({ check }) => check.outcome));
+    const same = occurrences.filter(({ check }) => check.outcome === outcome);
     const { run, check } = same[0]!;
     if (outcome !== 'passed')
       return {
@@ -80,7 +80,7 @@ function requestedChecks(sweep: MeasuredSweep): Check[] {
       };
     return hasGaps
       ? { ...check, outcome: 'inconclusive', reason: `some runs are missing, failed or invalid${example}` }
-      : { ...check, reason: `met in ${counted(own.length, 'run')}` };
+      : { ...check, reason: `met in ${counted(occurrences.length, 'run')}` };
   });
 }
 
@@ -91,10 +91,10 @@ function requestedChecks(sweep: MeasuredSweep): Check[] {
 function evidenceChecks(sweep: MeasuredSweep, strict: boolean): Check[] {
   const unusable = sweep.runs.filter((run) => !isUsable(run));
   const doubtful = sweep.runs.filter(({ verdict }) => verdict !== 'VALID');
-  const check = (own: Pick<Check, 'kind' | 'name' | 'required'>, problem: string | undefined): Check =>
+  const check = (identity: Pick<Check, 'kind' | 'name' | 'required'>, problem: string | undefined): Check =>
     problem === undefined
-      ? { ...own, outcome: 'passed', reason: counted(sweep.runs.length, 'run') }
-      : { ...own, outcome: 'inconclusive', reason: problem };
+      ? { ...identity, outcome: 'passed', reason: counted(sweep.runs.length, 'run') }
+      : { ...identity, outcome: 'inconclusive', reason: problem };
   const [first] = unusable;
   const verdicts = [...new Set(doubtful.map(({ verdict }) => verdict))];
   if (sweep.runs.length === 0) return [];
@@ -126,13 +126,13 @@ function cautionsOf(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[]
   const { runs, retriedRuns } = sweep;
   const planned = plannedRuns(sweep);
   const verdicts = Object.entries(consequences).flatMap(([verdict, consequence]) => {
-    const own = runs.filter((run) => run.verdict === verdict);
-    if (own.length === 0) return [];
-    const example = cells.find((cell) => cell.verdict === verdict) ?? own[0]!;
+    const matching = runs.filter((run) => run.verdict === verdict);
+    if (matching.length === 0) return [];
+    const example = cells.find((cell) => cell.verdict === verdict) ?? matching[0]!;
     const reason = (example.reason ?? 'no reason given').replace(/\.$/, '');
-    const lead = own.length === 1 ? '' : 'For example, ';
+    const lead = matching.length === 1 ? '' : 'For example, ';
     return [
-      `${consequence}: ${shareOfRuns(own.length, sweep)}. ${lead}${cellName(sweep, example)}: ${reason}.`,
+      `${consequence}: ${shareOfRuns(matching.length, sweep)}. ${lead}${cellName(sweep, example)}: ${reason}.`,
     ];
   });
   return [
@@ -143,7 +143,7 @@ function cautionsOf(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[]
   ];
 }
 
-/** Caches of different sizes are a fair question, so this check is not required. */
+/** Comparing caches of different sizes is legitimate, so this check is not required. */
 function sameWorkCheck({ text }: Shortfall): Check {
   return {
     kind: 'comparison',
@@ -154,13 +154,18 @@ function sameWorkCheck({ text }: Shortfall): Check {
   };
 }
 
-/** A miss is cheaper than a hit, even if the stores' speeds explain why one of them has more. */
+/**
+ * Warns if the stores' miss ratios differ. A miss is cheaper than a hit, so the warning applies even if the
+ * stores' speeds explain the difference.
+ */
 function unequalMisses(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[] {
   const missesOf = ({ estimates }: SweepCell): number => estimates.miss_ratio?.value ?? Number.NaN;
   const fewest = new Map<number, SweepCell>();
   for (const cell of cells.filter(({ estimates }) => estimates.miss_ratio !== undefined))
     if (missesOf(cell) <= missesOf(fewest.get(cell.point) ?? cell)) fewest.set(cell.point, cell);
-  const cell = cells.find((one) => missesOf(one) - missesOf(fewest.get(one.point) ?? one) > missGapMax);
+  const cell = cells.find(
+    (candidate) => missesOf(candidate) - missesOf(fewest.get(candidate.point) ?? candidate) > missGapMax,
+  );
   if (cell === undefined) return [];
   const other = fewest.get(cell.point)!;
   return [

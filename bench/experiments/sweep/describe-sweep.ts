@@ -18,14 +18,21 @@ export function shownValues({ name, values }: Parameter, stores: readonly string
   return new Set(texts).size === texts.length ? texts : texts.map((text, i) => `${text} #${i + 1}`);
 }
 
-/** Whether a placeholder is where the store takes a secret. The probe is a number, which is also valid as a port. */
+/**
+ * Whether a placeholder is part of a secret in the store's text, such as a password. The probe is a number,
+ * which is also valid as a port.
+ */
 function fillsSecret(name: string, store: string): boolean {
   const probe = '64321';
-  const parameters = placeholdersOf([store]).map((one) => ({ name: one, flag: undefined, values: [] }));
+  const parameters = placeholdersOf([store]).map((placeholder) => ({
+    name: placeholder,
+    flag: undefined,
+    values: [],
+  }));
   const filled = fillPlaceholders(
     store,
     parameters,
-    parameters.map((one) => (one.name === name ? probe : '1')),
+    parameters.map((parameter) => (parameter.name === name ? probe : '1')),
   );
   return redactAll(filled).split(probe).length < filled.split(probe).length;
 }

@@ -1,4 +1,5 @@
-// Finds varied flags that change no run, because other settings override them. Their points would be mislabelled.
+// Finds varied flags that change no run, because other settings override them. The report would otherwise
+// label identical runs with different values.
 import { isDeepStrictEqual } from 'node:util';
 import type { ConfigurationProblem } from '../../../platform/configuration-error.js';
 import { groupsOf } from '../../config/client-groups.js';

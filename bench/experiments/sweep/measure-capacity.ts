@@ -27,8 +27,11 @@ export async function measureCapacity(context: TurnContext): Promise<MeasuredTur
     earlier: [],
     runAt: async (rate, boundBefore) => {
       const { plan: trial, found } = await plan.prepare(turn.point, turn.storeIndex, rate);
-      const own = { durationMs: trialMs({ ...trial, rate, boundBefore }), testDir: join(folder, 'trials') };
-      const outcome = await series.run({ label: turn.store, plan: { ...trial, ...own }, found });
+      const overrides = {
+        durationMs: trialMs({ ...trial, rate, boundBefore }),
+        testDir: join(folder, 'trials'),
+      };
+      const outcome = await series.run({ label: turn.store, plan: { ...trial, ...overrides }, found });
       results = outcome?.results;
       return outcome;
     },

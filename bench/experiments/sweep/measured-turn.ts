@@ -1,4 +1,5 @@
-// A turn of a sweep measures one store at one point once. This file has the plain way to do that: a single run.
+// A turn of a sweep measures one store at one point once. This file measures a turn in the simplest way, as a
+// single run.
 
 import { relative } from 'node:path';
 import type { Results } from '../../../results/schema.js';

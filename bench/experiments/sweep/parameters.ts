@@ -157,7 +157,7 @@ export function fillPlaceholders(
   point: readonly unknown[],
 ): string {
   return store.replace(placeholderPattern, (placeholder, name: string) => {
-    const position = parameters.findIndex((one) => one.name === name);
+    const position = parameters.findIndex((parameter) => parameter.name === name);
     return position < 0 ? placeholder : valueText(point[position]);
   });
 }
@@ -169,7 +169,10 @@ const switchWords = new Map([
   ['off', false],
 ]);
 
-/** Text is read like the value of the flag with the same name. The schema reports what is wrong with it. */
+/**
+ * Converts the value of a group's setting. A string is parsed like the value of the flag with the same name,
+ * and the configuration's schema reports invalid values later.
+ */
 function groupValue(setting: string, given: unknown): object {
   const flag = findFlag(setting);
   const key = flag ?? setting.replace(/[-_](.)/g, (_, letter: string) => letter.toUpperCase());

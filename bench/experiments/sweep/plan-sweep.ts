@@ -77,7 +77,10 @@ export interface SweepPlan
   readonly needs: SeriesNeeds;
   readonly slo: SweepRequest['slo'];
   readonly method: SweepRequest['method'];
-  /** Empty if the sweep starts in slices, and undefined if it uses whole runs. */
+  /**
+   * The points that fell back to whole runs. The list is empty if the sweep starts in slices, and undefined
+   * if it uses whole runs.
+   */
   readonly wholeRuns: MeasuredSweep['wholeRuns'];
   /**
    * Builds the plan for one run. Plans are rebuilt on demand instead of stored, so that memory does not grow
@@ -86,7 +89,7 @@ export interface SweepPlan
   prepare(point: number, store: number, rate?: number): Promise<PreparedRun>;
 }
 
-const storeList = z.union([z.string().transform((one) => [one]), z.array(z.string())]).optional();
+const storeList = z.union([z.string().transform((spec) => [spec]), z.array(z.string())]).optional();
 const sweepKeysSchema = z.looseObject({
   store: storeList,
   stores: storeList,
@@ -129,7 +132,10 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
 
   const cells = { request, sides, parameters, settings: settings as BenchConfigInput };
   const prepare = cellPlanner(cells, await ResolvedConfig.from(cells.settings));
-  const shown = parameters.map((one) => ({ name: one.name, values: shownValues(one, specs) }));
+  const shown = parameters.map((parameter) => ({
+    name: parameter.name,
+    values: shownValues(parameter, specs),
+  }));
   const grid = { parameters: shown, points: pointsOf(shown) as string[][] };
   const { drivers, loads, obstacles, ...checked } = await checkCells(grid, labels, prepare);
   const idle = await idleParameters(parameters, sides.length, prepare);
@@ -192,11 +198,14 @@ function cellPlanner(
   const prepare: SweepPlan['prepare'] = (point, storeIndex, rate = searchDefaults.from) => {
     const [{ store, driver }, values] = [sides[storeIndex]!, points[point]!];
     const { flags: varied, above } = settingsAt(flags, parameters, values);
-    const own = sideFlags(varied, { driver, store: store && fillPlaceholders(store, parameters, values) });
+    const cellFlags = sideFlags(varied, {
+      driver,
+      store: store && fillPlaceholders(store, parameters, values),
+    });
     if (flags.trace !== undefined) {
       const speed = values[parameters.findIndex(({ name }) => name === 'speed')] ?? flags.speed ?? 1;
       const trace = { trace: flags.trace, format: flags.format, speed: valueText(speed) };
-      return prepareTrace({ ...own, ...trace }, undefined, {
+      return prepareTrace({ ...cellFlags, ...trace }, undefined, {
         base: fairDefaults,
         config: settings,
         above,
@@ -207,9 +216,9 @@ function cellPlanner(
       ...sweepDefaults({ ...settings, ...definedOnly(varied), ...above }),
       ...(areClients(sides) && clientDefaults),
     };
-    if (slo === undefined) return prepareRun(config, own, base, { above });
+    if (slo === undefined) return prepareRun(config, cellFlags, base, { above });
     const trial = { rate: `${rate}`, threshold: [...slo] };
-    return prepareRun(config, { ...own, ...trial }, { ...base, ...trialDefaults }, { above });
+    return prepareRun(config, { ...cellFlags, ...trial }, { ...base, ...trialDefaults }, { above });
   };
   return async (...cell) => ({ ...(await prepare(...cell)), isClient: areClients(sides) });
 }
@@ -231,7 +240,7 @@ function wholeRunPoints(
 
 /** With too few workers, a search finds the capacity of its connections instead of the store's. */
 const trialDefaults = { concurrentWorkers: 64, warmUp: searchDefaults.trialWarmUp } as const;
-/** The typical length of a search, for the estimated time. */
+/** The typical number of trials in a search, which is used to estimate the sweep's duration. */
 const expectedTrials = 15;
 
 function searchProblems(flags: BenchFlags, parameters: readonly Parameter[]): ConfigurationProblem[] {
@@ -253,7 +262,7 @@ function sweepDefaults(given: Readonly<Record<string, unknown>>): BenchConfigInp
 /** Redis Sentinel takes about 10 s to demote a master that has returned, and a recovery takes 3 s to confirm. */
 const afterFaultsMs = 15_000;
 
-/** With faults, the default duration leaves time to observe the recovery from the last one. */
+/** With faults, the default duration leaves time to observe the recovery from the last fault. */
 function durationFor({ fault, faults }: Readonly<Record<string, unknown>>): string {
   const { config } = readLayer(fault === undefined ? { faults } : { fault }, '');
   const ends = (config.faults ?? []).map(({ at, duration = 0 }) => at + duration);
@@ -269,9 +278,15 @@ function sideText({ store, driver }: SideSpec, showsDriver: boolean): string {
   return redactAll([store ?? [], words].flat().join(' '));
 }
 
-/** rkv fills in the address and the folder of a command itself. */
+/**
+ * Whether a placeholder needs values from `--vary`. In a command, rkv itself fills in the address and the
+ * folder.
+ */
 function needsValues(name: string, spec: string): boolean {
-  return spec.includes(`{${name}}`) && !(isCommand(spec) && commandPlaceholders.some((one) => one === name));
+  return (
+    spec.includes(`{${name}}`) &&
+    !(isCommand(spec) && commandPlaceholders.some((placeholder) => placeholder === name))
+  );
 }
 
 function isCommand(spec: string): boolean {
@@ -296,7 +311,7 @@ function readStores(specs: readonly string[], problems: ConfigurationProblem[]) 
     }
   });
   const labels = stores.map(({ label }) => label);
-  for (const label of new Set(labels.filter((one, i) => labels.indexOf(one) < i)))
+  for (const label of new Set(labels.filter((candidate, i) => labels.indexOf(candidate) < i)))
     problems.push({
       path: '--store',
       message: `two stores are called "${label}"; give each a label, as in --store a=redis --store 'b=redis --io-threads 4'`,
@@ -391,7 +406,10 @@ async function checkCells(
   };
 }
 
-/** Resolves with the digests for the plan's hash. Those of a group's own files are in measured.json. */
+/**
+ * Resolves with the digests for the plan's hash. The digests of a group's own files are recorded in
+ * measured.json instead.
+ */
 async function checkLoads(plan: BenchPlan): ReturnType<typeof checkWorkload> {
   if (hasGroups(plan))
     for (const group of groupsOf(plan)) if (!group.role.isIdle) await checkWorkload(group.plan);
@@ -419,9 +437,9 @@ const sharedSettings = {
 } as const;
 
 function checkCell(plan: BenchPlan, first: BenchPlan): void {
-  const [own, other] = [configOf(plan), configOf(first)];
+  const [config, other] = [configOf(plan), configOf(first)];
   const problems = (Object.keys(sharedSettings) as (keyof typeof sharedSettings)[])
-    .filter((key) => JSON.stringify(own[key]) !== JSON.stringify(other[key]))
+    .filter((key) => JSON.stringify(config[key]) !== JSON.stringify(other[key]))
     .map((key) => ({
       path: sharedSettings[key] as string,
       message: `the drivers ${first.driver} and ${plan.driver} have different defaults; set --${sharedSettings[key]}`,

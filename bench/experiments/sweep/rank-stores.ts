@@ -2,12 +2,12 @@
 // stores at each point.
 //
 // The permutation test of `compare` cannot reach significance with three repeats, so a sweep uses Student's
-// t-test on the logarithms of the values. A variance estimated from three runs is often too small by chance,
-// which would produce false winners. The test therefore uses the largest of three pooled variances: that of
-// the two stores being compared, of all stores at the point, and of the whole sweep. Because this choice is
-// conservative, the test may add a few degrees of freedom from the other points. analyze-sweep.test.ts checks
-// the false positive rate by simulation. Stores that were measured in slices shared the machine's noise in each
-// repeat, so that part is removed first, as in a randomized block design.
+// t-test on the logarithms of the values. A variance estimated from three runs is often too small by
+// accident, which would produce false winners. The test therefore uses the largest of three pooled variances:
+// the variance of the two stores being compared, of all stores at the point, and of the whole sweep. Because
+// this choice is conservative, the test may add a few degrees of freedom from the other points.
+// analyze-sweep.test.ts checks the false positive rate by simulation. Stores that were measured in slices
+// shared the machine's noise in each repeat, so that part is removed first, as in a randomized block design.
 
 import type { Flaw } from '../../../results/flaws.js';
 import { sweepMetrics } from '../../../results/metrics.js';
@@ -57,7 +57,7 @@ function groupRuns({ runs, stores }: MeasuredSweep): CellRuns[] {
     const cell = run.point * stores.length + positions.get(run.store)!;
     cells.set(cell, [...(cells.get(cell) ?? []), run] as unknown as CellRuns);
   }
-  return [...cells].sort(([a], [b]) => a - b).map(([, own]) => own);
+  return [...cells].sort(([a], [b]) => a - b).map(([, cellRuns]) => cellRuns);
 }
 
 export function estimateCells(sweep: MeasuredSweep): SweepCell[] {
@@ -107,13 +107,19 @@ interface Sample {
   readonly degrees: number;
   /** The variance of the measurement's resolution, which the repeats may not show. */
   readonly roundingVariance: number;
-  /** Set if the runs were measured in slices: the most that work between them could have flattered the store. */
+  /**
+   * The most that work between the slices could have improved the store's result, as a logarithm. It is
+   * undefined for whole runs.
+   */
   readonly sliceBias: number | undefined;
   /** True if the true value may be worse, so that the store can lose but neither win nor tie. */
   readonly isFlattered: boolean;
   /** Only samples of the same kind are ranked together. */
   readonly kind: string | undefined;
-  /** Whether the load generator could have made the store look worse than the logarithm `rival`. */
+  /**
+   * Whether the load generator could have made the store look worse than `rival`, which is the logarithm of
+   * another value.
+   */
   isExcused(rival: number): boolean;
 }
 
@@ -128,12 +134,14 @@ function sampleOf(runs: CellRuns, metric: SweepMetric, shortfalls: readonly Shor
   const center = mean(logs);
   const { unit, statistic } = sweepMetrics[metric];
   const rounding = unit === 'ms' ? (latencyStepMs / 2 / Math.exp(center)) ** 2 : 0;
-  // A search can end on the same rate in every repeat, so its error does not shrink with their number.
+  // A search can end on the same rate in every repeat, so its error does not shrink with the number of
+  // repeats.
   const searchStep = (Math.max(...runs.map(({ resolution = 0 }) => resolution)) ** 2 / 12) * logs.length;
   const { point, store, dataIn } = runs[0];
   const isSpeed = unit === 'ms' || unit === 'ops/s';
   const didLess =
-    metric !== 'miss_ratio' && shortfalls.some((one) => one.point === point && one.store === store);
+    metric !== 'miss_ratio' &&
+    shortfalls.some((shortfall) => shortfall.point === point && shortfall.store === store);
   const claim = { metric: wholeRunMetric(statistic), is: 'bad' } as const;
   return [
     {
@@ -141,7 +149,7 @@ function sampleOf(runs: CellRuns, metric: SweepMetric, shortfalls: readonly Shor
       store,
       count: logs.length,
       mean: center,
-      residuals: logs.map((one) => one - center),
+      residuals: logs.map((log) => log - center),
       degrees: logs.length - 1,
       roundingVariance: rounding + searchStep,
       sliceBias: runs[0].slices && (isSpeed ? meanOutside(runs) || 0 : 0),
@@ -150,7 +158,9 @@ function sampleOf(runs: CellRuns, metric: SweepMetric, shortfalls: readonly Shor
       isExcused: (rival) =>
         runs
           .flatMap(generatorFlaws)
-          .some((one) => couldProduce(one, { ...claim, bound: Math.exp(rival) }, Math.exp(center))),
+          .some((generatorFlaw) =>
+            couldProduce(generatorFlaw, { ...claim, bound: Math.exp(rival) }, Math.exp(center)),
+          ),
     },
   ];
 }
@@ -200,7 +210,7 @@ export function rankStores(
 }
 
 function largestKind(samples: readonly Sample[]): Sample[] {
-  const groups = samples.map(({ kind }) => samples.filter((one) => one.kind === kind));
+  const groups = samples.map(({ kind }) => samples.filter((sample) => sample.kind === kind));
   return groups.reduce((largest, group) => (group.length > largest.length ? group : largest));
 }
 
@@ -213,7 +223,7 @@ function isSliced({ sliceBias }: Sample): boolean {
   return sliceBias !== undefined;
 }
 
-/** Subtracts what the stores of each repeat have in common, if they were measured in slices. */
+/** Subtracts the noise that the stores shared in each repeat, if they were measured in slices. */
 function withoutSharedNoise(rivals: readonly Sample[]): readonly Sample[] {
   if (!rivals.every(isSliced)) return rivals;
   const shared = rivals[0]!.residuals.map((_, repeat) =>
@@ -231,7 +241,7 @@ function pooledNoise(samples: readonly Sample[]): Noise {
   for (const sample of samples) {
     degrees += sample.degrees;
     squares += sample.residuals.reduce(
-      (sum, one) => sum + one ** 2,
+      (sum, residual) => sum + residual ** 2,
       sample.degrees * sample.roundingVariance,
     );
   }
@@ -249,7 +259,9 @@ function gapOf(best: Sample, other: Sample, test: Noise & { alpha: number }): Ga
   // A generator-bound store may be better than it looks. It can still win, but it cannot lose or tie.
   const isHidden = isSignificant
     ? other.isExcused(best.mean)
-    : [best, other].some((one) => one.isExcused(one.mean + Math.max(margin, Math.log1p(differenceMin))));
+    : [best, other].some((sample) =>
+        sample.isExcused(sample.mean + Math.max(margin, Math.log1p(differenceMin))),
+      );
   return {
     store: other.store,
     ratio: Math.exp(difference),

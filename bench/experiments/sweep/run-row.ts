@@ -53,7 +53,8 @@ function measuredValues(results: Results): Pick<RunResult, 'values' | 'unreliabl
     const flaws = blockingFlaws(results, { metric, is: 'good' }, limits.sweep);
     if (flaws.length === 0) continue;
     unreliable.push(name);
-    // A store's own failures never excuse it, so it can still lose.
+    // If the store itself caused every flaw, its true value can only be worse, so it can still lose a
+    // ranking.
     if (flaws.every(({ cause }) => cause === 'store')) flattered.push(name);
   }
   return { values, unreliable, ...(flattered.length > 0 && { flattered }) };

@@ -1,6 +1,6 @@
-// Pure functions that check a sweep's slices. A store that defers work does it during the other stores' slices,
-// and then looks faster than it is. That shows as CPU time outside its slices, or as a different result in the
-// second half of each run, where every store runs without interruption.
+// Pure functions that check a sweep's slices. A store that defers work does it during the other stores'
+// slices, and then looks faster than it is. Deferred work shows as CPU time outside its slices, or as a
+// different result in the second half of each run, where every store runs without interruption.
 import { formatChange, formatChangeInterval } from '../../../results/findings.js';
 import { percent } from '../../../results/format.js';
 import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
@@ -29,13 +29,14 @@ export function sliceBias(sweep: Sliced, point: number): string | undefined {
   if (failed !== undefined) return `a run of ${failed.store} failed`;
   const unseen = runs.find(({ slices }) => slices?.outsideShare === undefined);
   if (unseen !== undefined) return `rkv cannot see whether ${unseen.store} works between its slices`;
-  const busy = cells.find((own) => meanOutside(own) > evidentShare);
-  // This would also inflate the numbers of stores that all defer alike.
+  const busy = cells.find((cell) => meanOutside(cell) > evidentShare);
+  // Each store is checked by itself, because deferred work inflates the numbers even if all stores defer
+  // equally.
   if (busy !== undefined)
     return `${busy[0]!.store} works between its slices (${percent(Math.expm1(meanOutside(busy)))} of a core)`;
-  for (const [position, own] of cells.entries())
+  for (const [position, cell] of cells.entries())
     for (const other of cells.slice(0, position)) {
-      const bias = biasBetween(own, other, speedMetric(sweep));
+      const bias = biasBetween(cell, other, speedMetric(sweep));
       if (bias !== undefined) return bias;
     }
   return undefined;
@@ -46,18 +47,18 @@ function speedMetric({ mainMetric }: Sliced): 'p50_ms' | 'ops_per_second' {
 }
 
 function biasBetween(
-  own: readonly SweepRun[],
+  runs: readonly SweepRun[],
   other: readonly SweepRun[],
   metric: ReturnType<typeof speedMetric>,
 ): string | undefined {
   const { regressions, byLength } = pairedSamples(
-    own.map((run, repeat) => [slicedValue(other[repeat]!, metric), slicedValue(run, metric)]),
+    runs.map((run, repeat) => [slicedValue(other[repeat]!, metric), slicedValue(run, metric)]),
     1,
   );
   const { low, high } = meanInterval(byLength, confidence);
   const isSignificant = byLength.length > 1 && (low > 0 || high < 0);
   return isSignificant && Math.abs(mean(byLength)) > materialBias(tolerance, mean(regressions))
-    ? `the difference between ${other[0]!.store} and ${own[0]!.store} depends on the slice length`
+    ? `the difference between ${other[0]!.store} and ${runs[0]!.store} depends on the slice length`
     : undefined;
 }
 
@@ -75,10 +76,10 @@ export function sliceCautions(sweep: MeasuredSweep): string[] {
   const { stores, runs, wholeRuns = [] } = sweep;
   const metric = speedMetric(sweep);
   const disagreements = stores.flatMap(({ label }) => {
-    const own = runs
+    const logRatios = runs
       .filter(({ store }) => store === label)
       .map((run) => longOverShort(slicedValue(run, metric)));
-    const known = own.filter(Number.isFinite);
+    const known = logRatios.filter(Number.isFinite);
     const { low, high } = meanInterval(known, sweep.confidence);
     if (known.length < 3 || !(low > 0 || high < 0) || Math.abs(mean(known)) <= disagreementMax) return [];
     const range = formatChangeInterval({ low: Math.expm1(low), high: Math.expm1(high) });

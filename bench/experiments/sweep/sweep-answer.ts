@@ -39,7 +39,10 @@ export function sweepAnswer(sweep: RankedSweep): string[] {
   });
 }
 
-/** Gives one example for each store. */
+/**
+ * Returns one sentence for each store that did less work than another, with the first such point as an
+ * example.
+ */
 function shortfallSentences({ stores, shortfalls }: RankedSweep): string[] {
   return stores.flatMap(({ label }) => {
     const [first, ...others] = shortfalls.filter(({ store }) => store === label);
@@ -80,7 +83,7 @@ function rankingSentences(sweep: RankedSweep, metric: SweepMetric): string[] {
   const lacking = points.flatMap((_, point) => (explained.has(point) ? [] : [{ point }]));
   const leaders = stores
     .map(({ label }) => leads.filter(({ best }) => best === label))
-    .filter((own) => own.length > 0)
+    .filter((storeLeads) => storeLeads.length > 0)
     .sort((a, b) => b.length - a.length);
   // Only the main metric gets every detail, so that the answer stays short.
   const isMain = metric === sweep.mainMetric;
@@ -89,7 +92,7 @@ function rankingSentences(sweep: RankedSweep, metric: SweepMetric): string[] {
   const claimed = rankings.filter((ranking) => has(ranking, 'behind'));
   const isUnstable = cellsAt(sweep, claimed).some(({ verdict }) => verdict === 'UNSTABLE');
   const sentences = [
-    ...leaders.map((own) => leadSentence(sweep, own, at)),
+    ...leaders.map((storeLeads) => leadSentence(sweep, storeLeads, at)),
     ...trailing.flatMap(({ label }) => trailSentence(open, label, at)),
     ...(isUnstable && metric !== 'store_bytes_per_key' ? ['Some of these runs were unstable.'] : []),
     ...(tied.length === 0 ? [] : [tieSentence(sweep, tied, at)]),
@@ -140,13 +143,13 @@ function tieSentence(sweep: RankedSweep, ties: readonly Ranking[], at: Place): s
  */
 function trailSentence(rankings: readonly Ranking[], label: string, at: Place): string[] {
   const isBehind = ({ store, finding }: Gap): boolean => store === label && finding === 'behind';
-  const own = rankings.filter(({ gaps }) => gaps.some(isBehind));
-  if (own.length === 0) return [];
-  const inverted = own.map(({ gaps }) => ({ ratio: 1 / gaps.find(isBehind)!.ratio }));
-  const direction = metricTexts[own[0]!.metric].better === 'higher' ? 'lower' : 'higher';
-  const winners = [...new Set(own.map(({ best }) => best))];
+  const trailing = rankings.filter(({ gaps }) => gaps.some(isBehind));
+  if (trailing.length === 0) return [];
+  const inverted = trailing.map(({ gaps }) => ({ ratio: 1 / gaps.find(isBehind)!.ratio }));
+  const direction = metricTexts[trailing[0]!.metric].better === 'higher' ? 'lower' : 'higher';
+  const winners = [...new Set(trailing.map(({ best }) => best))];
   const winner = winners.length === 1 ? winners[0] : 'the best store';
-  return [`${label} trails${at(own)}, ${sizeOf(inverted)} ${direction} than ${winner}.`];
+  return [`${label} trails${at(trailing)}, ${sizeOf(inverted)} ${direction} than ${winner}.`];
 }
 
 /** Returns the range of relative differences, such as `12% to 40%`. */
@@ -168,7 +171,7 @@ function lackOf(sweep: RankedSweep, places: readonly { point: number }[], metric
   const cells = cellsAt(sweep, places);
   const failed = [...new Set(cells.filter((cell) => !isUsable(cell)).map(({ store }) => store))];
   if (failed.length > 0) return `runs of ${listed(failed)} failed or were invalid`;
-  if (sweep.shortfalls.some((one) => places.some(({ point }) => point === one.point)))
+  if (sweep.shortfalls.some((shortfall) => places.some(({ point }) => point === shortfall.point)))
     return 'the stores did different work';
   const isMeasured =
     cells.length === places.length * sweep.stores.length && cells.every(({ runs }) => runs > 1);
@@ -206,16 +209,17 @@ function placeOf(
  */
 function productText(parameters: Sweep['parameters'], chosen: readonly string[][]): string | undefined {
   const used = parameters.map(({ values }, i) => {
-    const own = new Set(chosen.map((point) => point[i]));
-    return values.filter((value) => own.has(value));
+    const chosenValues = new Set(chosen.map((point) => point[i]));
+    return values.filter((value) => chosenValues.has(value));
   });
   if (used.reduce((size, values) => size * values.length, 1) !== chosen.length) return undefined;
   const parts = parameters.flatMap(({ name, values }, i) => {
-    const own = used[i]!;
-    if (own.length === values.length) return [];
-    if (own.length <= valuesListedMax) return [`${name}=${listed(own, 'or')}`];
-    const isRange = values.indexOf(own.at(-1)!) - values.indexOf(own[0]!) === own.length - 1;
-    return [isRange ? `${name}=${own[0]} to ${own.at(-1)}` : undefined];
+    const usedValues = used[i]!;
+    if (usedValues.length === values.length) return [];
+    if (usedValues.length <= valuesListedMax) return [`${name}=${listed(usedValues, 'or')}`];
+    const isRange =
+      values.indexOf(usedValues.at(-1)!) - values.indexOf(usedValues[0]!) === usedValues.length - 1;
+    return [isRange ? `${name}=${usedValues[0]} to ${usedValues.at(-1)}` : undefined];
   });
   return parts.includes(undefined) ? undefined : parts.join(' with ');
 }

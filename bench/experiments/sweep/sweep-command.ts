@@ -70,8 +70,8 @@ const sweepOptions = {
 } as const;
 
 function options(yargs: Argv): Argv {
-  const own = yargs.group(Object.keys(sweepOptions), 'Sweep:');
-  return declareFlags(own, {
+  const grouped = yargs.group(Object.keys(sweepOptions), 'Sweep:');
+  return declareFlags(grouped, {
     hasSides: true,
     help: {
       driver:

@@ -12,7 +12,10 @@ import { gapOf } from './sweep-faults.js';
 
 type Columns = Readonly<Record<string, (run: SweepRun) => string | number | null | undefined>>;
 
-/** The CSV has the statistic itself where the sweep shows its complement. */
+/**
+ * Where the sweep shows the complement of a statistic, such as the miss ratio, the CSV has the statistic
+ * itself.
+ */
 function metricColumns(names: readonly SweepMetric[]): Columns {
   return Object.fromEntries(
     names.map((name) => {
@@ -40,7 +43,10 @@ const columns: Columns = {
   folder: (run) => run.folder,
 };
 
-/** A sweep with faults or verification adds each result, and a column that says what kind of number it is or why it is missing. */
+/**
+ * A sweep with faults or verification adds two columns for each fault metric: the value, and whether it was
+ * measured, is a bound or an estimate, or why it is missing.
+ */
 const faultColumns: Columns = Object.fromEntries(
   faultMetricNames
     .filter((metric) => metric !== 'errors')

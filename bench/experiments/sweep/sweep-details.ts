@@ -1,4 +1,5 @@
-// Ranks the stores of a sweep by what its table adds up or leaves out: each group, each operation, the far tail and memory.
+// Ranks the stores of a sweep by the metrics that its table combines or omits: each group, each operation,
+// the far tail and memory.
 import { counted } from '../../../results/format.js';
 import { sweepMetrics } from '../../../results/metrics.js';
 import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
@@ -16,7 +17,7 @@ interface Finding extends Worse {
 const sentencesMax = 8;
 const inTable: readonly string[] = Object.values(sweepMetrics).map(({ statistic }) => statistic);
 
-/** Returns one paragraph, or none if the totals say everything. */
+/** Returns one paragraph, or an empty list if no store clearly trails in these metrics. */
 export function detailsAnswer(sweep: MeasuredSweep, shortfalls: readonly Shortfall[]): string[] {
   const alike = new Map<string, Finding[]>();
   for (const finding of findingsOf(sweep, shortfalls).sort((a, b) => factorOf(b) - factorOf(a))) {
@@ -43,7 +44,7 @@ function findingsOf(sweep: MeasuredSweep, shortfalls: readonly Shortfall[]): Fin
   return runsByPoint(sweep).flatMap((cells, point) => {
     const usable = cells.filter((runs) => runs.every(isUsable));
     const fair = usable.filter(
-      ([run]) => !shortfalls.some((one) => one.point === point && one.store === run!.store),
+      ([run]) => !shortfalls.some((shortfall) => shortfall.point === point && shortfall.store === run!.store),
     );
     return usable.flatMap((runs) =>
       fair.flatMap((rival) =>

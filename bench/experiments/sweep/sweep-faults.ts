@@ -17,14 +17,15 @@ type RunFaults = NonNullable<SweepRun['faults']>;
 export function runFaults(results: Results): RunFaults | undefined {
   const { run, total, faults = [], verification } = results;
   if (faults.length === 0 && verification === undefined) return undefined;
-  // A run that ended early or missed a fault may have missed the worst.
+  // A run that ended early or missed a fault may have missed the worst effects, so its numbers are lower
+  // bounds.
   const isWhole =
     ['completed', 'all-workers-stopped'].includes(run.end) &&
     faults.every(({ state, effect }) => state !== 'failed' && effect !== null);
   const found = (value: number, bound?: 'at least' | 'about'): FaultValue => {
-    const own = isWhole ? bound : 'at least';
-    if (own === undefined) return { value };
-    return value === 0 ? 'inconclusive' : { value, bound: own };
+    const effectiveBound = isWhole ? bound : 'at least';
+    if (effectiveBound === undefined) return { value };
+    return value === 0 ? 'inconclusive' : { value, bound: effectiveBound };
   };
   const outage = combinedOutage(faults);
   const outageBound = outage?.lowerBound ? 'at least' : outage?.uncertain === undefined ? undefined : 'about';
@@ -64,26 +65,28 @@ export function withFaults({ runs }: MeasuredSweep, cells: readonly SweepCell[])
   for (const run of runs)
     byCell.set(`${run.point} ${run.store}`, [...(byCell.get(`${run.point} ${run.store}`) ?? []), run]);
   return cells.map((cell) => {
-    const own = byCell.get(`${cell.point} ${cell.store}`)!;
+    const cellRuns = byCell.get(`${cell.point} ${cell.store}`)!;
     const spreads = faultMetricNames.map((metric) => [
       metric,
-      spreadOf(own.map((run) => run.faults?.[metric] ?? gapOf(run))),
+      spreadOf(cellRuns.map((run) => run.faults?.[metric] ?? gapOf(run))),
     ]);
     return { ...cell, faults: Object.fromEntries(spreads) };
   });
 }
 
-/** Explains why a run has none of these results. */
+/** Explains why a run has no fault metrics. */
 export function gapOf({ verdict }: SweepRun): FaultValue {
   return verdict === 'FAILED' ? 'inconclusive' : 'not checked';
 }
 
 function spreadOf(results: readonly FaultValue[]): FaultSpread {
-  const found = results.filter((one) => typeof one !== 'string');
+  const found = results.filter((result) => typeof result !== 'string');
   const values = found.map(({ value }) => value).sort((a, b) => a - b);
   const gaps: FaultSpread['gaps'] = {};
-  for (const one of results) if (typeof one === 'string') gaps[one] = (gaps[one] ?? 0) + 1;
-  const bound = (['at least', 'about'] as const).find((kind) => found.some((one) => one.bound === kind));
+  for (const result of results) if (typeof result === 'string') gaps[result] = (gaps[result] ?? 0) + 1;
+  const bound = (['at least', 'about'] as const).find((kind) =>
+    found.some((result) => result.bound === kind),
+  );
   // The upper of two middle values is the result of a real run, and never hides a loss in half of the runs.
   const median = values[Math.floor(values.length / 2)] ?? null;
   return { median, min: values[0] ?? null, max: values.at(-1) ?? null, ...(bound && { bound }), gaps };
@@ -92,9 +95,11 @@ function spreadOf(results: readonly FaultValue[]): FaultSpread {
 /** Returns the sentences that must accompany any claim that a store leads: who lost writes, or may have. */
 export function lossSentences({ runs, stores }: Pick<Sweep, 'runs' | 'stores'>): string[] {
   const byStore = stores.map(({ label }) => {
-    const own = runs.filter(({ store }) => store === label);
-    const results = own.map((run) => run.faults?.lost_writes ?? gapOf(run));
-    const losses = results.flatMap((one) => (typeof one !== 'string' && one.value > 0 ? [one.value] : []));
+    const storeRuns = runs.filter(({ store }) => store === label);
+    const results = storeRuns.map((run) => run.faults?.lost_writes ?? gapOf(run));
+    const losses = results.flatMap((result) =>
+      typeof result !== 'string' && result.value > 0 ? [result.value] : [],
+    );
     return { label, results, losses };
   });
   const losers = byStore.filter(({ losses }) => losses.length > 0);
@@ -106,7 +111,7 @@ export function lossSentences({ runs, stores }: Pick<Sweep, 'runs' | 'stores'>):
   if (!runs.some(({ faults }) => faults !== undefined && faults.lost_writes !== 'not checked'))
     return ['Lost writes were not checked; add --verify.'];
   const unsure = byStore.filter(
-    ({ results, losses }) => losses.length === 0 && results.some((one) => typeof one === 'string'),
+    ({ results, losses }) => losses.length === 0 && results.some((result) => typeof result === 'string'),
   );
   return unsure.length === 0
     ? sentences

@@ -1,4 +1,5 @@
-// Finds the cells of a sweep whose speed does not count, because the store returned less than another or broke a promise.
+// Finds the cells of a sweep whose speed does not count, because the store returned less data than another
+// store or violated a guarantee.
 import type { MeasuredSweep, SweepRun } from '../../../results/sweep.js';
 import { cellName } from '../../../results/sweep-text.js';
 import { lessWork } from '../series/same-work.js';

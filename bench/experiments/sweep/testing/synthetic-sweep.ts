@@ -34,7 +34,7 @@ export function syntheticSweep({ stores, vary = {}, repeats = 3, run }: SweepSha
     points: pointsOf(parameters) as string[][],
   };
   const runs = remainingTurns(empty).map(({ point, store, repeat }, position): SweepRun => {
-    const own = run({ store, point: empty.points[point]!, repeat, position });
+    const outcome = run({ store, point: empty.points[point]!, repeat, position });
     return {
       ...{
         point,
@@ -47,7 +47,7 @@ export function syntheticSweep({ stores, vary = {}, repeats = 3, run }: SweepSha
         errors: 0,
         checks: [],
       },
-      ...(typeof own === 'number' ? { values: { ops_per_second: own } } : own),
+      ...(typeof outcome === 'number' ? { values: { ops_per_second: outcome } } : outcome),
     };
   });
   return { ...empty, runs };
