@@ -7,8 +7,9 @@ import { mean, studentQuantile } from '../../statistics/index.js';
 const trimmedShare = 0.2;
 
 /**
- * Drops the weakest point until the levels on both sides of every point differ significantly. The points were found by
- * searching all segments of the history, so `level` is divided among those.
+ * Drops the weakest change point until the values before and after every remaining point differ
+ * significantly. The points were found by searching all segments of the history, so the significance level
+ * `level` is divided by the number of segments.
  */
 export function confirmedPoints(
   logs: readonly number[],

@@ -42,16 +42,16 @@ function judgeNewestRun(newest: Results, evidence: HistoryEvidence): Judgement {
   const { metric, unreadable } = evidence;
   const run = `run ${newest.run.id}`;
   if (isDead(newest)) return { outcome: 'failed', reason: `every operation failed in ${run}` };
-  const own = (wanted: Check['outcome']): string | undefined => {
+  const reasonWith = (wanted: Check['outcome']): string | undefined => {
     const check = ownChecks([], [newest]).find(({ outcome }) => outcome === wanted);
     return check && `${run} did not pass ${check.name}: ${check.reason}`;
   };
-  const failure = own('failed') ?? shortfallOf(newest, evidence);
+  const failure = reasonWith('failed') ?? shortfallOf(newest, evidence);
   if (failure !== undefined) return { outcome: 'failed', reason: failure };
   const value = metricValue(newest, metric);
   const flaw =
     unusableReason([newest]) ??
-    own('inconclusive') ??
+    reasonWith('inconclusive') ??
     (typeof value === 'number'
       ? undefined
       : `${run} has no value of ${metric.name}${value ? `: ${value}` : ''}`) ??
@@ -68,8 +68,9 @@ export function unreadableReason([first]: readonly string[]): string | undefined
 const referenceRuns = 8;
 
 /**
- * Returns the sets of runs that the newest run is held against: the first ones, so that a lasting defect does not
- * become the norm, and the latest ones, so that an improvement is kept. They are usable and have the same load.
+ * Returns the sets of runs that the newest run is compared with: the earliest runs, so that a lasting defect
+ * does not become the norm, and the latest runs, so that an improvement cannot be lost unnoticed. Only usable
+ * runs with the same load as the newest run are included.
  */
 function referencesOf(newest: Results, candidates: readonly Results[]): Results[][] {
   const { dataHash } = workOf(newest);
@@ -84,17 +85,23 @@ function referencesOf(newest: Results, candidates: readonly Results[]): Results[
 function shortfallOf(newest: Results, { all, metric }: HistoryEvidence): string | undefined {
   const allowsMisses = metric.statistic === 'hit_ratio';
   const references = referencesOf(newest, all.slice(0, -1));
-  // The first run alone reveals a defect that began so early that most of the first runs have it.
+  // The first run alone reveals a defect that began so early that most of the earliest runs have it.
   const [less] = [...references, references[0]?.slice(0, 1) ?? []].flatMap(
     (runs) => lessWork(runs.map(workOf), [workOf(newest)], { allowsMisses }) ?? [],
   );
   return less && `the store returned less than in earlier runs: ${less}; ${acceptAdvice(newest)}`;
 }
 
-/** One stall of the machine decides these in a single run, so they are named only if the run before agrees. */
+/**
+ * One stall of the machine can determine these metrics in a single run, so they are reported only if the
+ * previous run was worse too.
+ */
 const farTails = ['p999', 'max'];
 
-/** Returns a failed check for everything but the chosen metric in which the newest run is clearly worse. */
+/**
+ * Returns a failed check for each metric, other than the chosen one, in which the newest run is clearly
+ * worse.
+ */
 export function ungatedHistoryChecks({
   all,
   trends,
@@ -110,7 +117,8 @@ export function ungatedHistoryChecks({
     const usual = reference.map(detailsOf);
     const [before, now] = runs.slice(-2).map((run) => clearlyWorse(usual, [detailsOf(run)], rules));
     return now!.filter(
-      ({ metric: { name } }) => !farTails.includes(name) || before!.some((one) => one.metric.name === name),
+      ({ metric: { name } }) =>
+        !farTails.includes(name) || before!.some((worse) => worse.metric.name === name),
     );
   });
   return [...new Map(found.map((worse) => [worse.metric.name, worse]))].map(([name, worse]) => ({

@@ -97,10 +97,11 @@ async function show(given: HistoryArguments): Promise<void> {
     .filter(({ run }) => run.name !== undefined)
     .sort((a, b) => b.run.startedAt.localeCompare(a.run.startedAt));
   const name = given.name ?? named[0]?.run.name;
-  const own = named.filter(({ run }) => run.name === name);
-  if (name === undefined || own.length === 0) throw noRuns(given, named, suites.suites);
-  // A name can pass from single runs to a suite, or back. The newest of them decides what the history is made of.
-  const isSuite = 'loads' in own[0]!;
+  const sameName = named.filter(({ run }) => run.name === name);
+  if (name === undefined || sameName.length === 0) throw noRuns(given, named, suites.suites);
+  // Single runs and suites can have the same name. The newest result decides which of the two kinds the
+  // history shows.
+  const isSuite = 'loads' in sameName[0]!;
   const request = { name, metric, confidence, tolerance, strict: given.strict, since: given.since };
   const { history, subject, notes } = isSuite
     ? historyOfSuites(nights, suites.damaged, request)
@@ -109,7 +110,7 @@ async function show(given: HistoryArguments): Promise<void> {
   if (given.json) console.log(JSON.stringify(history, null, 2));
   else console.log(historyText(history, limit === 0 ? history.runs.length : limit));
   for (const note of notes) console.error(note);
-  const others = own.filter((run) => 'loads' in run !== isSuite).length;
+  const others = sameName.filter((run) => 'loads' in run !== isSuite).length;
   if (others > 0)
     console.error(
       `Skipped ${counted(others, isSuite ? 'single run' : 'suite')} of this name; give them a name of their own.`,
@@ -137,20 +138,20 @@ function historyOfRuns(
   reader: ArgumentReader,
   { metric = wholeRunMetric('p99'), ...request }: HistoryRequest,
 ): FoundHistory {
-  const own = runs.filter(({ results }) => results.run.name === request.name).reverse();
+  const sameName = runs.filter(({ results }) => results.run.name === request.name).reverse();
   // Unfinished runs matter only if they started after the newest finished run. Run IDs begin with the start
   // time, so they sort chronologically.
-  const newer = unfinished.filter((folder) => basename(folder) > own.at(-1)!.results.run.id);
+  const newer = unfinished.filter((folder) => basename(folder) > sameName.at(-1)!.results.run.id);
   const unreadable = [...damaged, ...newer.map((folder) => `${folder}: the run did not write results.json`)];
   const since = acceptedIndex(
     request.since,
-    own.map(({ folder, results: { run } }) => ({ folder, run })),
+    sameName.map(({ folder, results: { run } }) => ({ folder, run })),
   );
-  const all = own.map(({ results }) => results);
+  const all = sameName.map(({ results }) => results);
   return {
     history: historyOf(all, metric, { ...request, since, unreadable }),
     subject: { latest: all.at(-1)! },
-    notes: [...reader.unknownOperations(own), ...damaged.map((message) => `Skipped: ${message}`)],
+    notes: [...reader.unknownOperations(sameName), ...damaged.map((message) => `Skipped: ${message}`)],
   };
 }
 
@@ -159,18 +160,21 @@ function historyOfSuites(
   unreadable: readonly string[],
   request: HistoryRequest,
 ): FoundHistory {
-  const own = nights.filter(({ run }) => run.name === request.name).reverse();
-  const since = acceptedIndex(request.since, own);
-  const history = suiteHistoryOf(own, request.metric, { ...request, since, unreadable });
+  const sameName = nights.filter(({ run }) => run.name === request.name).reverse();
+  const since = acceptedIndex(request.since, sameName);
+  const history = suiteHistoryOf(sameName, request.metric, { ...request, since, unreadable });
   const loads = counted(history.suite!.sharedLoads.length, 'load');
   return {
     history,
-    subject: { subject: `${own.at(-1)!.store}  ·  geometric mean of ${loads}` },
+    subject: { subject: `${sameName.at(-1)!.store}  ·  geometric mean of ${loads}` },
     notes: unreadable.map((message) => `Skipped: ${message}`),
   };
 }
 
-/** Of several runs that match a prefix, such as a date, the first is accepted. */
+/**
+ * Returns the index of the run that `--since` names. If several runs match a prefix, such as a date, the
+ * oldest run is used.
+ */
 function acceptedIndex(
   text: string | undefined,
   runs: readonly Pick<Night, 'folder' | 'run'>[],

@@ -35,8 +35,10 @@ export function historyText(history: History, shown: number): string {
   });
   const machines = [...new Set(runs.map(({ machine }) => machine))];
   const lines = machines.flatMap((machine) => {
-    const own = linesByRun.filter((_, index) => runs[index]!.machine === machine).flat();
-    return machines.length > 1 && own.length > 0 ? ['', `On ${plainText(machine)}:`, ...own] : own;
+    const machineLines = linesByRun.filter((_, index) => runs[index]!.machine === machine).flat();
+    return machines.length > 1 && machineLines.length > 0
+      ? ['', `On ${plainText(machine)}:`, ...machineLines]
+      : machineLines;
   });
   const isGate = conclusion.checks.some(({ required }) => required);
   const ungated = conclusion.checks.filter(({ required }) => isGate && !required);

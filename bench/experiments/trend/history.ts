@@ -84,7 +84,7 @@ export function historyOf(
   const runsNeeded = changePointValuesMin(1 - confidence);
   const evidence = { ...measure, all, earlier, trends, confidence, tolerance, runsNeeded, unreadable };
   const gated = historyChecks(evidence).map((check) => ({ required: strict, ...check }));
-  // After a failure, whatever else is worse is mostly a consequence.
+  // If a check has failed, other regressions are mostly its consequences, so they are not listed.
   const ungated = gated.some(({ outcome }) => outcome === 'failed') ? [] : ungatedHistoryChecks(evidence);
   return {
     name,
@@ -102,7 +102,7 @@ export function historyOf(
   };
 }
 
-/** Returns the runs and the changes of all machines in one order. */
+/** Merges the runs and the changes of all machines, oldest first. */
 export function mergeTrends<Run>(
   all: readonly Run[],
   trends: readonly Trend<Run>[],

@@ -1,4 +1,5 @@
-// Decides whether a metric has become worse on one kind of machine. A level is the runs between two significant changes.
+// Decides whether a metric has become worse on one kind of machine. A level is the sequence of runs between
+// two significant changes.
 import type { Check } from '../../../results/checks.js';
 import { formatChange } from '../../../results/findings.js';
 import { counted, percent } from '../../../results/format.js';
@@ -9,7 +10,7 @@ import { type Measure, machineOf, type Trend, type TrendRun, typicalShift, value
 export interface TrendRules<Run> extends Measure<Run> {
   /** Every run of the history, oldest first, including invalid runs. */
   readonly all: readonly Run[];
-  /** The runs before the accepted one. */
+  /** The runs before the run that `--since` accepted. */
   readonly earlier: readonly Run[];
   readonly confidence: number;
   readonly tolerance: number | undefined;
@@ -29,7 +30,10 @@ export function acceptAdvice({ run }: TrendRun): string {
   return `to accept that, use --since ${run.id}`;
 }
 
-/** The newest run's machine decides. Another one can add a failure or a warning, but only while it is still in use. */
+/**
+ * The trend on the newest run's machine always gets a check. Another machine can add a failure or a warning,
+ * but only if one of the recent runs was made on it.
+ */
 export function trendChecks<Run extends TrendRun>(
   name: string,
   trends: readonly Trend<Run>[],
@@ -64,7 +68,7 @@ function judgeTrend<Run extends TrendRun>(trend: Trend<Run>, rules: TrendRules<R
   const current = levels.at(-1)!;
   if (rules.tolerance === undefined)
     return judgeLatestChange(trend, levels, rules) ?? judgeNewest(trend, current, current, rules);
-  // The tolerance counts from the best level, so that small steps add up.
+  // The tolerance is measured from the best level, so that several small regressions add up.
   const typicalCost = ({ values }: Level<Run>): number => quantile(costsOf(values, rules.metric), 0.5);
   const best = levels.reduce((a, b) => (typicalCost(b) <= typicalCost(a) ? b : a));
   return judgeDistance(best, current, rules) ?? judgeNewest(trend, best, current, rules);
@@ -124,7 +128,10 @@ function regression<Run extends TrendRun>(
     : { outcome: 'inconclusive', reason: `${reason}, but ${excuse}` };
 }
 
-/** A change becomes significant only after several runs, so the newest run is also held against `usual`. */
+/**
+ * A change becomes significant only after several runs, so the newest run is also compared with the level
+ * `usual`.
+ */
 function judgeNewest<Run extends TrendRun>(
   trend: Trend<Run>,
   usual: Level<Run>,
@@ -146,7 +153,8 @@ function judgeNewest<Run extends TrendRun>(
   const isYoung = trend.runs.length < runsNeeded;
   const allowed = allowedCost([...(isYoung ? before.slice(-2 * runsNeeded) : []), ...current.values], rules);
   const costs = costsOf(trend.values, metric);
-  // One run is never a level, so only this reveals a regression right after the accepted run.
+  // A single run never forms a level, so only a direct comparison with the accepted run reveals a regression
+  // right after it.
   const accepted = earlier.length > 0 ? costs[0]! : Number.POSITIVE_INFINITY;
   const excess = costs.at(-1)! - Math.min(accepted, quantile(costsOf(usual.values, metric), 0.25));
   const changeOf = (cost: number): string => formatChange(Math.expm1(signOf(metric) * cost));
@@ -179,7 +187,10 @@ function allowedCost<Run extends TrendRun>(values: readonly number[], rules: Tre
   return Math.max(margin, Math.min(noise, Math.log1p(outlierChangeMax)));
 }
 
-/** Among many trends, some always have a high newest value and a low estimate of their noise. */
+/**
+ * The limit rises with the number of trends, because among many trends some have a high newest value and a
+ * low estimate of their noise by accident.
+ */
 function deviationsAllowed<Run>(steps: number, { peers, confidence }: TrendRules<Run>): number {
   if (peers === undefined) return outlierDeviations;
   // The median of the differences is about as precise as a standard deviation of a third as many values.
@@ -203,7 +214,7 @@ function partOf<Run extends TrendRun>({ runs, values }: Level<Run>, from: number
   return { runs: runs.slice(from, to), values: values.slice(from, to) };
 }
 
-/** Returns logarithms, signed so that a higher one is worse. */
+/** Returns logarithms, signed so that a higher value is worse. */
 function costsOf(values: readonly number[], metric: Metric): number[] {
   return values.map((value) => signOf(metric) * Math.log(Math.max(value, Number.MIN_VALUE)));
 }

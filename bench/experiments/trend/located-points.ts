@@ -1,8 +1,11 @@
-// Moves change points to where the values step. Ranks ignore the size of a step, so they can place it a run too early or
-// too late, which would blame the wrong commit.
+// Moves change points to where the values step. Ranks ignore the size of a step, so a test on ranks can place
+// a change one run too early or too late, which would blame the wrong commit.
 import type { ChangePoint } from '../../statistics/change-points.js';
 
-/** The places that are tried, the nearest first, so that a tie leaves a point where it is. */
+/**
+ * The offsets that are tried for each point. The nearest comes first, so that a tie leaves a point where it
+ * is.
+ */
 const moves = [0, -1, 1, -2, 2];
 const levelRunsMin = 2;
 

@@ -30,7 +30,8 @@ function failureOf(all: readonly Night[]): Judgement | undefined {
   );
   if (short.length > 0)
     return { outcome: 'failed', reason: `returned less in ${loadsText(short)}; ${acceptAdvice(newest)}` };
-  // On one store, a command that is now rejected looks like one that the store never had.
+  // Without a baseline, a suite skips a load whose command is rejected. Only earlier runs show that the store
+  // once had the command.
   const measured = measuredNames(all);
   const lost = loads.filter(({ name, state }) => state === 'skipped' && measured.has(name));
   if (lost.length === 0) return undefined;
@@ -43,12 +44,13 @@ function doubtOf(all: readonly Night[], { metric, sharedLoads, unreadable }: Evi
   const loads = [...newest.loads.values()];
   const undecided = loads.filter(({ state }) => state === 'undecided');
   const failing = loads.filter((load) => hasErrors(load) && !hasErrors(all[0]!.loads.get(load.name)));
-  // The only other note of a measured load says that rkv limited its throughput.
+  // If a measured load has a reason other than errors or missing data, that reason is that rkv limited its
+  // throughput.
   const limited = loads.filter(
     (load) => load.state === 'measured' && load.reason && !hasErrors(load) && !load.returnedLess,
   );
   const vanished = [...measuredNames(all)].filter((name) => !newest.loads.has(name));
-  const metrics = new Set(loads.flatMap((load) => load.metrics.map((one) => one.metric)));
+  const metrics = new Set(loads.flatMap((load) => load.metrics.map((measured) => measured.metric)));
   const known = metrics.size === 0 ? '' : `; its loads have ${[...metrics].join(', ')}`;
   const doubt = [
     isInterrupted(newest) && `${run} was interrupted`,
@@ -83,7 +85,10 @@ function measuredNames(all: readonly Night[]): Set<string> {
   );
 }
 
-/** Gives the reason of the first load, since the others mostly have the same. */
+/**
+ * Lists the loads, with the reason of only the first load, because the other loads usually have the same
+ * reason.
+ */
 function loadsText(loads: readonly LoadReport[]): string {
   const [{ reason }] = loads as [LoadReport];
   const names = loads.map(({ name }, index) => (index === 0 && reason ? `${name} (${reason})` : name));

@@ -1,5 +1,5 @@
-// Tracks the suites with the same name: the geometric mean of their loads, and each load by itself. The mean gets half of
-// the error rate, and the loads share the other half. This module does no I/O.
+// Tracks the suites with the same name: the geometric mean of their loads, and each load by itself. The mean
+// gets half of the false positive rate, and the loads share the other half. This module does no I/O.
 import { conclude } from '../../../results/checks.js';
 import { counted, shortList } from '../../../results/format.js';
 import type { LoadReport } from '../../../results/suite.js';
@@ -29,7 +29,10 @@ const usualMetrics = (['store_cpu_us_per_op', 'rate'] as const).map((name) => wh
 /** Up to this many loads with the same outcome get a check each. */
 const separateChecksMax = 3;
 
-/** `named` is sorted oldest first. Without a `chosen` metric, a load that lacks the usual one is followed in its own. */
+/**
+ * `named` is sorted oldest first. Without a `chosen` metric, a load that lacks the default metric is tracked
+ * by its own first metric.
+ */
 export function suiteHistoryOf(
   named: readonly Night[],
   chosen: Metric | undefined,
@@ -91,7 +94,7 @@ function defaultMetric(all: readonly Night[]): Metric {
   return usual ?? loads.map(ownMetric).findLast(Boolean) ?? usualMetrics[0]!;
 }
 
-/** Follows the loads that the newest suite measured. */
+/** Returns the trends of the loads that the newest suite measured. */
 function loadTrends(shared: Rules, metricOf: (load: LoadReport) => Metric | undefined): LoadTrend[] {
   const followed = [...shared.all.at(-1)!.loads.values()].flatMap((load) => {
     const metric = metricOf(load);
@@ -140,21 +143,22 @@ function loadChecks(loads: readonly LoadTrend[]): HistoryCheck[] {
 }
 
 /**
- * In many brief loads, one is often disturbed. A load that is an outlier in the newest run alone is therefore only a
- * warning, unless it is far off.
+ * Among many brief loads, noise often disturbs at least one. A load that is an outlier in the newest run
+ * alone is therefore only a warning, unless its value changed by more than a factor of two.
  */
 function checksOf({ load, rules, trends }: LoadTrend): HistoryCheck[] {
   const checks = trendChecks(`load ${load}`, trends, rules);
-  const [own, ...others] = checks;
+  const [newestCheck, ...others] = checks;
   const [before = 0, newest = 0] = trends.at(-1)!.values.slice(-2);
-  if (own?.outcome !== 'inconclusive' || Math.abs(Math.log(newest / before)) > Math.log(2)) return checks;
+  if (newestCheck?.outcome !== 'inconclusive' || Math.abs(Math.log(newest / before)) > Math.log(2))
+    return checks;
   const newestRun = rules.all.at(-1)!;
   const all = rules.all.filter((night) => night !== newestRun && machineOf(night) === machineOf(newestRun));
   const [previous] = trendChecks(load, trendsOf(all, rules, rules.confidence), { ...rules, all });
-  return previous?.outcome === 'passed' ? [{ ...own, required: false }, ...others] : checks;
+  return previous?.outcome === 'passed' ? [{ ...newestCheck, required: false }, ...others] : checks;
 }
 
-/** The checks have the same outcome. */
+/** Merges checks that have the same outcome into one check, if there are too many to list. */
 function folded(checks: readonly HistoryCheck[]): readonly HistoryCheck[] {
   if (checks.length <= separateChecksMax) return checks;
   const [first] = checks as [HistoryCheck];
@@ -163,7 +167,10 @@ function folded(checks: readonly HistoryCheck[]): readonly HistoryCheck[] {
   return [{ ...first, name: counted(checks.length, 'load'), reason }];
 }
 
-/** Names the other usual metric if its mean became worse, as that of a store that waits would. */
+/**
+ * Reports the default metrics that are not gated, if their mean became worse. For example, a store that
+ * starts to block loses throughput without using more CPU time.
+ */
 function ungatedChecks(rules: Rules, gated: Metric): HistoryCheck[] {
   return usualMetrics
     .filter(({ name }) => name !== gated.name)

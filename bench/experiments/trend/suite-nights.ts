@@ -1,4 +1,5 @@
-// A suite on one store as a run of a history, and the values that such a history follows.
+// Represents one result of a suite on a single store as a `Night`, which is one run of a history, and
+// extracts the values that the history tracks.
 
 import { ExitCode } from '../../../platform/exit-codes.js';
 import type { Conclusion } from '../../../results/checks.js';
@@ -37,17 +38,20 @@ export function isInterrupted({ conclusion }: Night): boolean {
   return conclusion.exitCode === ExitCode.interrupted;
 }
 
-/** A load whose keys or concurrency changed is another load, whatever its name. */
+/** A load whose keys or concurrency changed counts as a different load, even if its name is the same. */
 export function loadMeasure({ name, shape }: LoadReport, metric: Metric): Measure<Night> {
   const valueIn = (night: Night): number | undefined => {
     const load = night.loads.get(name);
     if (load?.shape !== shape || isInterrupted(night)) return undefined;
-    return load.metrics.find((one) => one.metric === metric.name)?.values[0] || undefined;
+    return load.metrics.find((measured) => measured.metric === metric.name)?.values[0] || undefined;
   };
   return { metric, valueIn };
 }
 
-/** Follows the geometric mean of the loads that have the metric in every night that measured it at all. */
+/**
+ * Tracks the geometric mean of the loads that have the metric in every night. Nights in which no load has the
+ * metric are ignored.
+ */
 export function meanMeasure(
   nights: readonly Night[],
   metric: Metric,

@@ -1,5 +1,6 @@
-// The values of one metric on one kind of machine, and the statistically significant changes in them. Values from
-// different machines are never compared, because their difference would both hide regressions and pass for one.
+// The values of one metric on one kind of machine, and the statistically significant changes in them. Values
+// from different machines are never compared, because their difference would either hide a regression or be
+// mistaken for one.
 import { counted } from '../../../results/format.js';
 import type { Results } from '../../../results/schema.js';
 import { comparisonBlocker, isInvalid } from '../../judge/evidence.js';
@@ -35,7 +36,7 @@ export interface TrendRun {
   readonly machine: Pick<Results['machine'], 'cpu' | 'cpus'>;
 }
 
-/** What a trend follows. */
+/** The metric that a trend tracks, and how to read it from a run. */
 export interface Measure<Run> {
   readonly metric: Metric;
   /** Returns undefined for a run that is invalid or lacks the metric. */
@@ -46,7 +47,9 @@ export interface Measure<Run> {
     after: readonly Run[],
     claim: Parameters<typeof comparisonBlocker>[2],
   ): string | undefined;
-  /** Set if this many trends share the error rate. */
+  /**
+   * The number of trends that share the false positive rate. It is omitted for a trend that is tested alone.
+   */
   readonly peers?: number;
 }
 
@@ -83,7 +86,7 @@ export function valuesOn<Run extends TrendRun>(
   return { runs: kept.map(({ run }) => run), values: kept.map(({ value }) => value) };
 }
 
-/** Returns one trend for each kind of machine. That of the newest run is the last. */
+/** Returns one trend for each kind of machine. The trend of the newest run's machine comes last. */
 export function trendsOf<Run extends TrendRun>(
   all: readonly Run[],
   measure: Measure<Run>,
