@@ -10,7 +10,7 @@ import { type SuiteReport, suiteFileName, suiteReportSchema } from '../../result
 import { findRun, readRuns, resultsFile, type StoredRun, seriesFiles } from './stored-runs.js';
 import { hasIdPrefix, newestFirst, readSuites } from './stored-series.js';
 
-/** `json` is the whole file. */
+/** For a suite or a comparison, `json` is the whole file, including the fields that `report` leaves out. */
 export type StoredResult =
   | ({ readonly kind: 'run' } & StoredRun)
   | { readonly kind: 'suite'; readonly report: SuiteReport; readonly json: object }
@@ -35,7 +35,7 @@ export async function findResult(text: string, base: string): Promise<StoredResu
   if (suite !== undefined && suite.report.run!.startedAt > (run?.results.run.startedAt ?? ''))
     return readResult(join(suite.folder, suiteFileName));
   if (run !== undefined) return { kind: 'run', ...run };
-  // Only runs move the link, so a folder of suites and comparisons has none.
+  // Only runs update the `current` link, so a folder that holds only suites and comparisons has no such link.
   if (text === currentName && series.length > 0 && !existsSync(resolveCurrent(join(base, text))))
     return readResult(newestFirst(series)[0]!);
   const matches = series.filter((path) => hasIdPrefix(basename(dirname(path)), text));
@@ -46,7 +46,10 @@ export async function findResult(text: string, base: string): Promise<StoredResu
   throw new ConfigurationError([{ path: 'run', message }]);
 }
 
-/** The content decides, because the output of `--json` can be saved under any name. */
+/**
+ * The file's content determines the kind of result, because the output of `--json` can be saved under any
+ * name.
+ */
 async function readResult(file: string): Promise<StoredResult> {
   const json = await readJson(file, z.record(z.string(), z.unknown()));
   if ('loads' in json || basename(file) === suiteFileName)

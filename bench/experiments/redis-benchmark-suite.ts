@@ -114,8 +114,8 @@ export async function prepareTests(
       },
     ]);
   if (missing.length > 0) note(`Skipping tests whose commands rkv does not support: ${missing.join(', ')}`);
-  // In this suite, --preload without a value loads the data that each test needs, rather than one record per
-  // key.
+  // For these tests, --preload without a value writes the data that each test needs, rather than one record
+  // per key.
   const wantsData = settings.preload === true;
   const [store] = given.endpoint === undefined ? (settings.store ?? []) : [];
   const isStarted =
@@ -158,7 +158,10 @@ async function isOnCluster({ plan }: PreparedRun): Promise<boolean> {
   }).catch(() => false);
 }
 
-/** Prints the runs' progress messages, skipping those that differ only in numbers or the test name. */
+/**
+ * Prints the runs' progress messages, skipping messages that differ from an earlier one only in numbers or
+ * the test name.
+ */
 class Notes {
   readonly #print: (line: string) => void;
   readonly #printed = new Set<string>();

@@ -11,7 +11,10 @@ export interface StoredSuite {
 /** The ID of a series is its kind, followed by an ID like that of a run, which begins with the start time. */
 const kindPrefix = /^(?:suite|compare)-/;
 
-/** `files` are the `series` of `readRuns`. The newest suite comes first. */
+/**
+ * Reads the suites among `files`, which is the `series` list that `readRuns` returns. The newest suite comes
+ * first.
+ */
 export async function readSuites(
   files: readonly string[],
 ): Promise<{ suites: StoredSuite[]; damaged: string[] }> {
