@@ -84,10 +84,10 @@ export function redisAccess(given: GivenFlags<typeof redisAccessFlags>, place: R
 
 function credentialsOf(given: GivenFlags<typeof redisAccessFlags>, tool: RedisPlace['tool']) {
   const [uri, written] = [given.text('uri'), given.text('password')];
-  const [, inUser, behind] = /^([^:]+):(.+)$/s.exec(written ?? '') ?? [];
+  const [, flagUser, flagPassword] = /^([^:]+):(.+)$/s.exec(written ?? '') ?? [];
   // Only memtier_benchmark reads `-a user:password`.
-  if (tool === 'memtier_benchmark' && behind !== undefined && !given.has('user'))
-    return [inUser, behind] as const;
+  if (tool === 'memtier_benchmark' && flagPassword !== undefined && !given.has('user'))
+    return [flagUser, flagPassword] as const;
   const address = uri === undefined ? '' : parseStoreUrl(uri);
   const inUri: { user?: string; password?: string } = typeof address === 'string' ? {} : address.settings;
   // As in redis-cli, a single word before the @ is the password.

@@ -15,15 +15,18 @@ export interface WorkerStreams {
   readonly own: Random;
 }
 
-/** Jumps are slow, and a suite opens the same few workers thousands of times. */
-const unused = new Map<string, WorkerStreams>();
-const unusedMax = 256;
+/**
+ * Caches each worker's streams in their initial state, because jumps are slow, and a suite starts the same
+ * few workers thousands of times. Callers get clones, so the cached streams never advance.
+ */
+const initialStreams = new Map<string, WorkerStreams>();
+const cachedWorkersMax = 256;
 
 /** Creates the streams of a worker. IDs start at 1. Throws for an unknown algorithm. */
 export function workerStreams(algorithm: string, seed: Seed, workerId: number): WorkerStreams {
   const name = `${algorithm} ${seed} ${workerId}`;
-  const streams = unused.get(name) ?? seededStreams(algorithm, seed, workerId);
-  if (unused.size < unusedMax) unused.set(name, streams);
+  const streams = initialStreams.get(name) ?? seededStreams(algorithm, seed, workerId);
+  if (initialStreams.size < cachedWorkersMax) initialStreams.set(name, streams);
   const { operation, key, value, arrival, own } = streams;
   return {
     operation: operation.clone(),
