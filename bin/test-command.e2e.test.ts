@@ -1,7 +1,7 @@
-import { writeFile } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
+import { runRkv, startRkv, withFolder } from '../bench/testing/run-rkv.js';
 
 const timer = 'setInterval(() => {}, 1000);';
 const head = `import { after, describe, test } from 'node:test'; ${timer}`;
@@ -29,3 +29,21 @@ test('rkv test exits after a file that starts a timer and then fails to load', a
     expect((await runRkv(['test'], folder)).code).toBe(3);
   });
 });
+
+test.each([[['stdout']], [['stdout', 'stderr']]] as const)(
+  'rkv test finishes its tests and hooks without a stack trace when %j is closed',
+  (closed) =>
+    withFolder(async (folder) => {
+      // The report is long enough to fill the buffers between the reporters and the closed pipe.
+      const tests = `
+        import { writeFileSync } from 'node:fs';
+        for (let i = 0; i < 500; i++) test('x'.repeat(500), () => new Promise((resolve) => setImmediate(resolve)));
+        test('fails', () => { process.stderr.write('.'); throw new Error('no'); });
+        after(() => writeFileSync('cleaned-up', ''));`;
+      await writeFile(join(folder, 'a.test.mjs'), head + tests);
+      const { child, ended } = startRkv(['test'], folder);
+      for (const name of closed) child[name]!.destroy();
+      expect(await ended).toMatchObject({ code: 1, stderr: closed.length === 1 ? '.' : '' });
+      expect(await readdir(folder)).toContain('cleaned-up');
+    }),
+);
