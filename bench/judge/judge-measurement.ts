@@ -247,10 +247,16 @@ function machinePart({ isTrend, relativeChange }: Trend, change: number): string
   return isTrend && relativeChange / change > 0 ? `only by ${percent(Math.abs(relativeChange))}` : 'did not';
 }
 
+/** The largest fall that a verdict states as a percentage. */
+const statedFallMax = 0.9;
+
 function changeOf({ relativeChange }: Trend): string {
   if (relativeChange > 0) return `rose by ${percent(relativeChange)}`;
   // `relativeChange` is relative to the median. Convert it to a drop from the starting value, which lies
   // above the median by half of the change.
   const fall = Math.abs(relativeChange);
-  return `fell by ${percent(Math.min(1, fall / (1 + fall / 2)))}`;
+  const share = fall / (1 + fall / 2);
+  // A straight line through a steep fall can end near or below zero although the values do not, so its size is
+  // not reported.
+  return share > statedFallMax ? 'fell steeply' : `fell by ${percent(share)}`;
 }

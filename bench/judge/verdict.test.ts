@@ -144,7 +144,13 @@ describe('the verdict', () => {
       'throughput fell by more than its median',
       { steadyState: { ...good.steadyState, throughput: { ...trend, relativeChange: -2.4 } } },
       'UNSTABLE',
-      /throughput fell by 100%\./i,
+      /throughput fell steeply\./i,
+    ],
+    [
+      'the fitted fall of the median response time would round to 100%',
+      { steadyState: { ...good.steadyState, medianResponseTime: { ...trend, relativeChange: -1.99 } } },
+      'UNSTABLE',
+      /became faster during the run: the median response time fell steeply\./,
     ],
     [
       'the store died and never came back',
