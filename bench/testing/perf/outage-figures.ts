@@ -7,9 +7,9 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rkv } from '../run-rkv.js';
-import { CannotMeasureError, type Figure } from './figure.js';
+import { CannotMeasureError, type Figure, type Measurement } from './figure.js';
 import { pipeline, putKeys } from './requests.js';
-import { endAll, startMembers, until } from './servers.js';
+import { endAll, type RkvServer, startMembers, until } from './servers.js';
 
 const outageMs = 60_000;
 const pauseMs = 60_000;
@@ -28,63 +28,62 @@ export const hintsDrained: Figure = {
   unit: 's',
   repeatsMax: 2,
   prepare: async ({ isQuick }) => ({
-    once: async () => {
-      const folder = await mkdtemp(join(tmpdir(), 'rkv-perf-outage-'));
-      const servers = await startMembers(3, (i) => [
-        '--data-dir',
-        join(folder, `${i}`),
-        '--durability',
-        'os',
-        '--n',
-        '3',
-        '--r',
-        '2',
-        '--w',
-        '2',
-      ]);
-      try {
-        const [first, second, away] = servers as [
-          (typeof servers)[0],
-          (typeof servers)[0],
-          (typeof servers)[0],
-        ];
-        // A server that returns with an empty store is assumed to have lost its data, and would be refilled
-        // as well.
-        await putKeys(first.port, 1000, valueBytes, 'before');
-        await away.end('SIGKILL');
-        const goneMs = performance.now();
-        const keys = isQuick ? 3000 : 60_000;
-        await putKeys(first.port, keys, valueBytes);
-        const restMs = (isQuick ? 500 : outageMs) - (performance.now() - goneMs);
-        if (restMs > 0) await new Promise((resolve) => setTimeout(resolve, restMs));
-        const sent = async (name: string) => (await first.counter(name)) + (await second.counter(name));
-        const [transfersBefore, bytesBefore] = [
-          await sent('handoffs_sent'),
-          await sent('handoff_bytes_sent'),
-        ];
-        await away.start();
-        const hasBegun = async () =>
-          (await sent('handoffs_sending')) > 0 || (await sent('handoffs_sent')) > transfersBefore;
-        const beginMs = await until('the first hints', outageLimitMs, hasBegun);
-        const beganMs = performance.now();
-        await until('the last hints', outageLimitMs, async () => {
-          return (await sent('handoffs_sending')) + (await sent('handoffs_waiting')) === 0;
-        });
-        const drainMs = performance.now() - beganMs;
-        const megabytes = ((await sent('handoff_bytes_sent')) - bytesBefore) / 1e6;
-        if (megabytes < (keys * valueBytes) / 1e6 / 3)
-          throw new CannotMeasureError(`only ${megabytes.toFixed(0)} MB of hints were handed over`);
-        const rate = megabytes / (drainMs / 1000);
-        const detail = `then ${megabytes.toFixed(0)} MB in ${(drainMs / 1000).toFixed(1)} s, ${rate.toFixed(0)} MB/s`;
-        return { value: beginMs / 1000, detail };
-      } finally {
-        await endAll(servers);
-        await rm(folder, { recursive: true, force: true });
-      }
-    },
+    once: () => measureHandoff(isQuick, (server) => server.start()),
     close: async () => {},
   }),
 };
+
+/** `restart` brings the killed server back. The measured time starts when it resolves. */
+export async function measureHandoff(
+  isQuick: boolean,
+  restart: (server: RkvServer) => Promise<void>,
+): Promise<Measurement> {
+  const folder = await mkdtemp(join(tmpdir(), 'rkv-perf-outage-'));
+  const servers = await startMembers(3, (i) => [
+    '--data-dir',
+    join(folder, `${i}`),
+    '--durability',
+    'os',
+    '--n',
+    '3',
+    '--r',
+    '2',
+    '--w',
+    '2',
+  ]);
+  try {
+    const [first, second, away] = servers as [RkvServer, RkvServer, RkvServer];
+    // A server that returns with an empty store is assumed to have lost its data, and would be refilled
+    // as well.
+    await putKeys(first.port, 1000, valueBytes, 'before');
+    await away.end('SIGKILL');
+    const goneMs = performance.now();
+    const keys = isQuick ? 3000 : 60_000;
+    await putKeys(first.port, keys, valueBytes);
+    const restMs = (isQuick ? 500 : outageMs) - (performance.now() - goneMs);
+    if (restMs > 0) await new Promise((resolve) => setTimeout(resolve, restMs));
+    const sent = async (name: string) => (await first.counter(name)) + (await second.counter(name));
+    const [transfersBefore, bytesBefore] = [await sent('handoffs_sent'), await sent('handoff_bytes_sent')];
+    await restart(away);
+    const hasBegun = async () =>
+      (await sent('handoffs_sending')) > 0 || (await sent('handoffs_sent')) > transfersBefore;
+    const beginMs = await until('the first hints', outageLimitMs, hasBegun);
+    const beganMs = performance.now();
+    await until('the last hints', outageLimitMs, async () => {
+      return (await sent('handoffs_sending')) + (await sent('handoffs_waiting')) === 0;
+    });
+    const drainMs = performance.now() - beganMs;
+    const megabytes = ((await sent('handoff_bytes_sent')) - bytesBefore) / 1e6;
+    if (megabytes < (keys * valueBytes) / 1e6 / 3)
+      throw new CannotMeasureError(`only ${megabytes.toFixed(0)} MB of hints were handed over`);
+    const rate = megabytes / (drainMs / 1000);
+    const detail = `then ${megabytes.toFixed(0)} MB in ${(drainMs / 1000).toFixed(1)} s, ${rate.toFixed(0)} MB/s`;
+    return { value: beginMs / 1000, detail };
+  } finally {
+    await endAll(servers);
+    await rm(folder, { recursive: true, force: true });
+  }
+}
 
 export const memoryRestarts: Figure = {
   id: 'memory-restarts',
