@@ -40,7 +40,7 @@ test('nothing is measured if the driver aborts during the preload', async () => 
     const config = { driver: './driver.mjs', operations: { get: 1 }, preload };
     await writeFile(join(folder, 'load.json'), JSON.stringify(config));
     const { code, stderr } = await runRkv(['bench', 'run', '--config', 'load.json', '--no-charts'], folder);
-    expect(stderr).toContain('the driver aborted the load (disk full); nothing was measured');
+    expect(stderr).toContain('the driver aborted the preload (disk full); nothing was measured');
     expect(code).toBe(3);
   });
 });

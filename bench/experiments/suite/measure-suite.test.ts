@@ -134,7 +134,7 @@ function reportOf(...get: Sides): Promise<SuiteReport> {
 const many = Array.from({ length: 12 }, (_, index) => ({ ...two[0]!, name: `load-${index}` }));
 const refused = { error: 'ERR scripts are off in this build' };
 const refusedPreload = (count: number) => ({
-  preloadError: `loading failed after ${count} records (ERR no)`,
+  preloadError: `the preload failed after ${count} records (ERR no)`,
 });
 const timedOut = { error: 'timeout: no reply' };
 const unknown = { error: "ERR unknown command 'GET'" };

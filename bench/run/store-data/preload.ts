@@ -12,7 +12,7 @@ export async function preloadStore(context: LoadContext & { note(line: string): 
   const trace = plan.trace?.preload && { ...plan.trace, entries: plan.trace.preload };
   if (plan.preload === undefined && trace === undefined) return;
   const { command, ...generators } = plan.preload ?? {};
-  note('Loading the records ...');
+  note('Preloading the records ...');
   const startedMs = performance.now();
   const loaded = await runUnmeasured(context, {
     ...generators,
@@ -25,12 +25,12 @@ export async function preloadStore(context: LoadContext & { note(line: string): 
   if (loaded === undefined) return;
   const { ok, retried, failure, abortReason } = loaded;
   if (abortReason !== undefined)
-    throw new RkvError(`the driver aborted the load (${abortReason}); nothing was measured`);
+    throw new RkvError(`the driver aborted the preload (${abortReason}); nothing was measured`);
   if (failure !== undefined)
     throw new RkvError(
-      `loading failed after ${formatCount(ok)} records (${failure.reason}); nothing was measured`,
+      `the preload failed after ${formatCount(ok)} records (${failure.reason}); nothing was measured`,
     );
   const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
   const retries = retried > 0 ? `; ${formatCount(retried)} failed attempts were retried` : '';
-  if (!signal.aborted) note(`Loaded ${formatCount(ok)} records in ${seconds} s${retries}.`);
+  if (!signal.aborted) note(`Preloaded ${formatCount(ok)} records in ${seconds} s${retries}.`);
 }

@@ -54,7 +54,7 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
       expect(stderr).toMatch(
         `This run writes keys ${prefix}1 to ${prefix}5000 of 127.0.0.1:${redis.port}, db 0, which holds 3 keys.\n`,
       );
-      expect(stderr.indexOf('This run writes')).toBeLessThan(stderr.indexOf('Loading the records'));
+      expect(stderr.indexOf('This run writes')).toBeLessThan(stderr.indexOf('Preloading the records'));
       expect(stdout).toContain(`Deleted 5,000 keys that begin with ${prefix}`);
       expect([code, cli('KEYS', '*').split('\n').sort()]).toEqual([0, ['be', 'bench:theirs', 'theirs']]);
       const { cleanUp, operations, config } = await resultsIn(folder);

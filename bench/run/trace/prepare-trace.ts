@@ -166,7 +166,7 @@ function preloadNotes(entries: Trace, preload: Trace | undefined): string[] {
       `${was} of the trace's reads hit, but ${willBe} will hit unless keys expire or are evicted: the trace does not show every write and removal.`,
     ];
   return preload === undefined
-    ? ['--preload has nothing to load: the trace finds no plain value before writing it.']
+    ? ['--preload has nothing to write: the trace finds no plain value before writing it.']
     : [];
 }
 
