@@ -1,6 +1,7 @@
 // Call stacks with their CPU time, and the folded format in which speedscope and flamegraph.pl read them.
 //
-// A frame is `name` or `name (file.js)` in the profiled program's own code, and `name [library]` elsewhere.
+// A frame is `name (file:line)` in the profiled program's own code, and `name (file:line) [library]` elsewhere. The
+// part in parentheses is omitted if the profiler does not know it.
 
 /** Maps the frames of a stack, outermost first and joined by semicolons, to nanoseconds. */
 export type Stacks = Map<string, number>;
@@ -15,8 +16,8 @@ export function frameOf(name: string, { library, file }: { library?: string; fil
       .slice(0, nameLengthMax)
       .replace(/[;\p{C}\p{Z}]+/gu, ' ')
       .trim() || '?';
-  if (library !== undefined) return `${clean(name)} [${clean(library)}]`;
-  return file === undefined ? clean(name) : `${clean(name)} (${clean(file)})`;
+  const located = file === undefined ? clean(name) : `${clean(name)} (${clean(file)})`;
+  return library === undefined ? located : `${located} [${clean(library)}]`;
 }
 
 export function libraryOf(frame: string): string | undefined {
