@@ -11,8 +11,15 @@ import { monotonicUs } from '../../load/load-loop.js';
 import type { Edge } from '../../load/v8-sampler.js';
 import { ServerUsage } from '../../stores/probes/process-usage.js';
 import { processTree } from '../../stores/process-tree.js';
+import type { RuntimeOptions } from '../../stores/runtime-options.js';
 import { PerfScript } from './perf-script.js';
 import type { Recorder, Recording } from './recorder.js';
+
+/**
+ * perf finds the callers of compiled Java methods only through frame pointers. Only Java 9 and newer read this variable,
+ * and all of those versions know the option, so it cannot stop a JVM from starting.
+ */
+export const nativeRuntimeOptions: RuntimeOptions = { JDK_JAVA_OPTIONS: '-XX:+PreserveFramePointer' };
 
 const recordFlags = [
   ...['--event=cpu-clock', '--clockid=monotonic', '--call-graph=dwarf,16384', '--max-size=1G'],
