@@ -7,26 +7,38 @@
 export type Stacks = Map<string, number>;
 
 export const noSymbol = '(no symbol)';
-const nameLengthMax = 200;
+
+interface FramePlace {
+  readonly library?: string | undefined;
+  /** The source file, with `:line` if the line is known. */
+  readonly file?: string | undefined;
+}
 
 /** Symbol names are untrusted, and must not be able to end a frame or a line, or control a terminal. */
-export function frameOf(name: string, { library, file }: { library?: string; file?: string } = {}): string {
-  const clean = (text: string): string =>
-    text
-      .slice(0, nameLengthMax)
-      .replace(/[;\p{C}\p{Z}]+/gu, ' ')
-      .trim() || '?';
-  const located = file === undefined ? clean(name) : `${clean(name)} (${clean(file)})`;
-  return library === undefined ? located : `${located} [${clean(library)}]`;
+export function frameOf(name: string, { library, file }: FramePlace = {}): string {
+  const clean = (text: string): string => text.replace(/[;\p{C}\p{Z}]+/gu, ' ').trim() || '?';
+  // A name such as `get [Symbol.species]` must not look like a function in a library.
+  const bare = clean(name).replace(/ (?=\[[^[\]]+\]$)/, '');
+  const located = file === undefined ? bare : `${bare} (${clean(file)})`;
+  return library === undefined ? located : `${located} [${clean(library.replace(/[[\]]/g, ' '))}]`;
 }
 
 export function libraryOf(frame: string): string | undefined {
   return / \[([^[\]]+)\]$/.exec(frame)?.[1];
 }
 
+/** Splits a frame into the arguments of `frameOf`. */
+export function partsOf(frame: string): FramePlace & { readonly name: string } {
+  const library = libraryOf(frame);
+  const located = library === undefined ? frame : frame.slice(0, -` [${library}]`.length);
+  const file = / \(([^()]+)\)$/.exec(located)?.[1];
+  return { name: file === undefined ? located : located.slice(0, -` (${file})`.length), file, library };
+}
+
 /**
- * Returns the function to which a stack's time belongs and, if that is a library's, the program's own function above
- * it. A system call spreads its time over hundreds of functions, so it is named after the one that entered the kernel.
+ * Returns the function to which a stack's time belongs. For a library's function, it also returns the nearest caller in
+ * the program's own code. A system call spreads its time over hundreds of the kernel's functions, so that time is named
+ * after the function that entered the kernel.
  */
 export function attribute(stack: string): { name: string; caller: string | undefined } {
   const frames = stack.split(';');

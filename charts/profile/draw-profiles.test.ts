@@ -27,7 +27,7 @@ test('both sides have one scale, and symbols stay text', { tags: 'slow' }, () =>
     const { html } = sections[0]!;
     expect(paths).toEqual([join(folder, 'profile.png')]);
     expect(html).not.toContain('<b>');
-    expect(html).toContain('&lt;b&gt;vector&lt;int&gt; · 300 ns');
+    expect(html).toContain('&lt;b&gt;vector&lt;…&gt; · 300 ns');
     const widths = [...html.matchAll(/h([\d.]+)v16h/g)].map(([, width]) => Number(width));
     expect(widths.map((width) => Math.round((400 * width) / widths[0]!))).toEqual([400, 300, 100, 100, 100]);
   }),

@@ -2,8 +2,9 @@
 // each side on the same scale, so that code which has disappeared is visible too.
 import type { TopLevelSpec } from 'vega-lite';
 import type { Profile } from '../../results/profile.js';
-import { attribute, libraryOf, type Stacks, totalNs } from '../../results/stacks.js';
+import { attribute, libraryOf, partsOf, type Stacks, totalNs } from '../../results/stacks.js';
 import { formatNs, profileTitle, profileTotals } from '../../results/text/profile-section.js';
+import { shortNames } from '../../results/text/short-names.js';
 import { boxLayer, type PlacedBox, type PlacedText, textLayer } from '../chart-layer.js';
 import { fitText, printable, textWidth } from '../font.js';
 import { header } from '../framed-chart.js';
@@ -34,8 +35,9 @@ interface Call {
   readonly frame: string;
   readonly callees: Map<string, Call>;
   ns: number;
-  /** This call's part of the significant changes, in the function itself and including its callees. */
+  /** The part of the significant changes that is in this call's function itself. */
   ownChangeNs: number;
+  /** The part of the significant changes that is in this call, including its callees. */
   changeNs: number;
 }
 
@@ -47,6 +49,7 @@ export function flameChart(profile: Profile, stacks: readonly Stacks[]): TopLeve
   const head = header(title, { stores, line: profileTotals(profile), warning: null }, size.widthPx);
   const { boxes, texts } = legend(isCompared ? changeColors : kindColors, head.heightPx + 10);
   const pxPerNs = graphPx / Math.max(...stacks.map(totalNs));
+  const names = shortNames(stacks.flatMap((side) => [...side.keys()].flatMap((stack) => stack.split(';'))));
   let bottomPx = head.heightPx + 18;
 
   function place(call: Call, xPx: number, yPx: number): void {
@@ -55,7 +58,13 @@ export function flameChart(profile: Profile, stacks: readonly Stacks[]): TopLeve
     const color = isCompared ? changeColor(call) : kindColor(call);
     boxes.push({ xPx, yPx, widthPx: widthPx - 0.7, heightPx: size.rowPx - 1, color });
     if (widthPx >= size.labelPxMin)
-      texts.push(label(callText(call, widthPx - 6), xPx + 3, yPx + size.rowPx / 2));
+      texts.push(
+        label(
+          callText(names.get(call.frame) ?? call.frame, call.ns, widthPx - 6),
+          xPx + 3,
+          yPx + size.rowPx / 2,
+        ),
+      );
     bottomPx = Math.max(bottomPx, yPx + size.rowPx);
     let leftPx = xPx;
     for (const frame of [...call.callees.keys()].sort()) {
@@ -131,9 +140,13 @@ function changeColor({ ns, ownChangeNs, changeNs, callees }: Call): string {
   return changeColors[changeNs > 0 ? 'calls costlier code' : 'calls cheaper code'];
 }
 
-function callText({ frame, ns }: Call, roomPx: number): string {
-  const whole = `${frame} · ${formatNs(ns)}`;
-  return fitText(textWidth(whole, size.textPx) <= roomPx ? whole : frame, roomPx, { sizePx: size.textPx });
+/** A narrow box omits the time, then the file and the library, and then the class or package. */
+function callText(frame: string, ns: number, roomPx: number): string {
+  const { name } = partsOf(frame);
+  const method = name.replace(/^[^(]*(?:\(\*[^(]*)?(?:::|\.)(?=[\w~$])/, '');
+  const texts = [`${frame} · ${formatNs(ns)}`, frame, name];
+  const fitting = texts.find((text) => textWidth(text, size.textPx) <= roomPx);
+  return fitText(fitting ?? method, roomPx, { sizePx: size.textPx });
 }
 
 function label(text: string, xPx: number, yPx: number): PlacedText {

@@ -1,7 +1,8 @@
 // Describes a CPU profile.
-import { counted, formatRate, oneLine } from '../format.js';
+import { counted, formatRate } from '../format.js';
 import type { Profile, ProfiledFunction } from '../profile.js';
 import { type Part, type Section, type Table, tableOf } from './report-model.js';
+import { shortNames } from './short-names.js';
 
 /** The brief report lists this many functions from each end of the table. */
 const brief = { costlier: 8, cheaper: 4 };
@@ -35,18 +36,19 @@ export function profileTotals({ sides, pairs }: Profile): string {
 
 /** Names the two functions that gained or took the most time. */
 export function profileSummary({ functions }: Profile): string {
+  const nameOf = namerOf(functions);
   return functions
-    .filter((one) => !isCheaper(one))
+    .filter((row) => !isCheaper(row))
     .slice(0, 2)
-    .map((one) => `${nameOf(one)} ${one.change ? signedNs(one.change.ns) : formatNs(one.ns)}`)
+    .map((row) => `${nameOf(row)} ${row.change ? signedNs(row.change.ns) : formatNs(row.ns)}`)
     .join(', ');
 }
 
 function functionTable({ sides, functions, confidence }: Profile): Table {
-  const name = { heading: 'function', kind: 'name', cell: nameOf } as const;
-  const rowOf = (one: ProfiledFunction) => {
-    const at = functions.indexOf(one);
-    return { isDetail: isCheaper(one) ? at < functions.length - brief.cheaper : at >= brief.costlier };
+  const name = { heading: 'function', kind: 'name', cell: namerOf(functions) } as const;
+  const rowOf = (row: ProfiledFunction) => {
+    const at = functions.indexOf(row);
+    return { isDetail: isCheaper(row) ? at < functions.length - brief.cheaper : at >= brief.costlier };
   };
   if (confidence === undefined)
     return tableOf(functions, [name, { heading: 'own time', cell: ({ ns }) => formatNs(ns) }], rowOf);
@@ -77,8 +79,10 @@ function isCheaper({ change }: ProfiledFunction): boolean {
   return change !== undefined && change.ns < 0;
 }
 
-function nameOf({ name, caller }: ProfiledFunction): string {
-  return `${caller === undefined ? '' : `${oneLine(caller, 50)} > `}${oneLine(name, 60)}`;
+/** The names are shortened together, so that two rows never look the same. */
+function namerOf(functions: readonly ProfiledFunction[]): (row: ProfiledFunction) => string {
+  const names = shortNames(functions.flatMap(({ name, caller }) => [name, caller ?? name]));
+  return ({ name, caller }) => `${caller === undefined ? '' : `${names.get(caller)} > `}${names.get(name)}`;
 }
 
 export function formatNs(ns: number): string {
