@@ -21,6 +21,7 @@ const longest = [
   'bench/run/verify.e2e',
   'bench/experiments/suite/decide-loads',
   'bench/experiments/suite/suite.e2e',
+  'bench/experiments/profile/native-profile.e2e',
   'drivers/write-a-driver.e2e',
   'server/e2e/restarts.e2e',
   'bench/stores/own-network.e2e',

@@ -1,18 +1,22 @@
-// Profiles native processes with Linux perf. It samples by CPU time, which needs no hardware counters, and unwinds
-// copies of the stack, which needs no frame pointers.
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+// Profiles native processes with Linux perf. It samples by CPU time, which needs no hardware counters.
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { RkvError } from '../../../platform/rkv-error.js';
-import { oneLine, percent } from '../../../results/format.js';
-import { noSymbol, type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
+import { addTime, sumOf } from '../../../results/stacks.js';
 import { monotonicUs } from '../../load/load-loop.js';
 import type { Edge } from '../../load/v8-sampler.js';
+import { findProgram } from '../../stores/find-store.js';
 import { ServerUsage } from '../../stores/probes/process-usage.js';
-import { processTree } from '../../stores/process-tree.js';
+import { processTree, readProc } from '../../stores/process-tree.js';
 import type { RuntimeOptions } from '../../stores/runtime-options.js';
-import { PerfScript } from './perf-script.js';
+import { type JvmPerfMap, writeJvmPerfMap } from './jvm-perf-map.js';
+import { countStacks } from './native-frames.js';
+import { type Runtime, runtimeOf, type Unwinding, unwindingFor } from './native-runtime.js';
+import { isBufferRefused, perfAccess, perfAdvice } from './perf-advice.js';
+import { callerNotes, samplesIn, symbolNotes } from './perf-notes.js';
+import { findPerf, PerfProcess } from './perf-process.js';
+import { PerfScript, scriptFields } from './perf-script.js';
 import type { Recorder, Recording } from './recorder.js';
 
 /**
@@ -22,25 +26,40 @@ import type { Recorder, Recording } from './recorder.js';
 export const nativeRuntimeOptions: RuntimeOptions = { JDK_JAVA_OPTIONS: '-XX:+PreserveFramePointer' };
 
 const recordFlags = [
-  ...['--event=cpu-clock', '--clockid=monotonic', '--call-graph=dwarf,16384', '--max-size=1G'],
+  ...['--event=cpu-clock', '--clockid=monotonic', '--max-size=1G'],
   ...['--no-buildid', '--no-buildid-cache', '--no-bpf-event'],
 ];
+const callGraphs: Record<Unwinding, string> = { 'frame pointers': 'fp', 'unwind tables': 'dwarf,16384' };
+/** Newer kernels refuse an ordinary user who asks for the kernel's call stacks, as perf does by default. */
+const scopeChoices = [[], ['--user-callchains']];
 /** A large buffer loses fewer samples, but a user may not be allowed to lock that much memory. */
 const bufferChoices = [['--mmap-pages=8M'], ['--mmap-pages=1M'], []];
-/** The limit for each of starting, stopping and unwinding. */
-const stepMsMax = 120_000;
-/** The profile gets a note if this share of it has no symbols, or if this share of the samples is missing. */
-const notedShares = { unnamed: 0.1, missing: 0.5 };
+/** If unwinding fails for more than this share of the samples, they are read again without their callers. */
+const emptyShareMax = 0.1;
+const tickNs = 10_000_000;
+
+interface Mark {
+  readonly seconds: number;
+  readonly cpuNs: number;
+  readonly systemNs: number;
+}
 
 export class PerfRecorder implements Recorder {
   readonly #file: string;
   readonly #pids: readonly number[];
   readonly #periodNs: number;
   readonly #usage = new ServerUsage();
-  readonly #marks = { from: { seconds: 0, cpuNs: 0 }, to: { seconds: 0, cpuNs: 0 } };
-  #perf: Perf | undefined;
+  readonly #marks: Record<Edge, Mark> = {
+    from: { seconds: 0, cpuNs: 0, systemNs: 0 },
+    to: { seconds: 0, cpuNs: 0, systemNs: 0 },
+  };
+  readonly #runtimes = new Map<number, Runtime>();
+  readonly #jvms = new Map<number, JvmPerfMap>();
+  #program = 'perf';
+  #unwinding: Unwinding = 'unwind tables';
+  #perf: PerfProcess | undefined;
 
-  /** The descendants of `pids` are included. */
+  /** perf samples `pids` and their descendants, including the processes and threads that start later. */
   constructor(folder: string, pids: readonly number[], periodUs: number) {
     this.#file = join(folder, 'perf.data');
     this.#pids = pids;
@@ -48,50 +67,38 @@ export class PerfRecorder implements Recorder {
   }
 
   async start(): Promise<void> {
-    for (const buffer of bufferChoices) {
-      const pids = this.#pids.flatMap((pid) => processTree(pid) ?? pid);
-      const target = [`--count=${this.#periodNs}`, `--output=${this.#file}`, `--pid=${pids.join()}`];
-      // perf starts `cat` once it is sampling, and exits with it. It therefore cannot outlive rkv.
-      const perf = new Perf(['record', ...recordFlags, ...buffer, ...target, '--', 'cat']);
-      this.#perf = perf;
-      perf.child.stdin.write('\n');
-      const echoed = once(perf.child.stdout, 'data').then(() => true);
-      if (await perf.inTime(Promise.race([echoed, perf.closed.then(() => false)]))) return;
-    }
-    throw new RkvError(perfAdvice(this.#perf!.errors));
+    this.#program = await findPerf();
+    this.#unwinding = unwindingFor(this.#processes());
+    for (const scope of scopeChoices)
+      for (const buffer of bufferChoices) {
+        if (await this.#record([...scope, ...buffer])) return;
+        if (!isBufferRefused(this.#perf!.errors)) break;
+      }
+    throw this.#failure();
   }
 
   mark(edge: Edge): void {
     this.#marks[edge] = {
       seconds: monotonicUs() / 1e6,
       cpuNs: (this.#usage.read(this.#pids)?.cpuUs ?? 0) * 1000,
+      systemNs: this.#processes().reduce((ns, pid) => ns + systemNsOf(pid), 0),
     };
   }
 
-  async stop(): Promise<Recording> {
+  async stop(): Promise<Recording & { readonly gapAdvice?: string }> {
     const perf = this.#perf!;
     perf.child.stdin.end();
     await perf.inTime(perf.closed);
-    const notes: string[] = [];
-    let script = await this.#read([]);
-    if (totalNs(script.counts) < (1 - notedShares.unnamed) * script.samples) {
-      script = await this.#read(['--hide-call-graph']);
-      notes.push(
-        'perf could not unwind the call stacks. It needs libunwind or libdw, and unwind tables in the store.',
-      );
-    }
-    const cpuNs = this.#marks.to.cpuNs - this.#marks.from.cpuNs;
-    const sampledNs = totalNs(script.counts) * this.#periodNs;
-    if (
-      /size limit reached/.test(perf.errors) ||
-      (script.seesKernel && sampledNs < (1 - notedShares.missing) * cpuNs)
-    )
-      notes.push("perf sampled only a part of the store's CPU time. Use a shorter run on an idle machine.");
-    // Timers drift and samples get lost, so the scheduler's CPU time sets the scale if perf could see all of it.
-    const scale = script.seesKernel && cpuNs > 0 ? cpuNs / sampledNs : 1;
-    const stacks = sumOf([script.counts], this.#periodNs * scale);
-    if (!script.seesKernel && cpuNs > sampledNs) stacks.set('(kernel)', cpuNs - sampledNs);
-    return { stacks, notes: [...notes, ...symbolNotes(script.counts)] };
+    const script = await this.#readWithNames();
+    const stacks = sumOf([await countStacks(script.stacks)], this.#periodNs);
+    const kernelNs = script.seesKernel ? 0 : this.#hiddenKernelNs(script.samples * this.#periodNs);
+    if (kernelNs > 0) addTime(stacks, '(kernel)', kernelNs);
+    const store = { unwinding: this.#unwinding, runtimes: this.#runtimes, jvms: this.#jvms };
+    const notes = [
+      ...symbolNotes(script.stacks, script.samples + kernelNs / this.#periodNs, store),
+      ...callerNotes(script.stacks, store),
+    ];
+    return { stacks, notes, gapAdvice: gapAdviceOf(perf.errors) };
   }
 
   async close(): Promise<void> {
@@ -99,69 +106,81 @@ export class PerfRecorder implements Recorder {
     await this.#perf?.closed;
   }
 
+  #processes(): number[] {
+    return this.#pids.flatMap((pid) => processTree(pid) ?? pid);
+  }
+
+  #failure(): RkvError {
+    return new RkvError(perfAdvice(this.#perf!.errors, perfAccess(this.#processes())));
+  }
+
+  /** Resolves with true once perf is sampling, or with false if it has exited. */
+  #record(choices: readonly string[]): Promise<boolean> {
+    const flags = [...recordFlags, `--call-graph=${callGraphs[this.#unwinding]}`, ...choices];
+    const target = [`--count=${this.#periodNs}`, `--output=${this.#file}`, `--pid=${this.#processes()}`];
+    // perf starts `cat` once it is sampling, and exits when `cat` does. It therefore cannot outlive rkv.
+    const perf = new PerfProcess(this.#program, ['record', ...flags, ...target, '--', 'cat']);
+    this.#perf = perf;
+    perf.child.stdin.write('\n');
+    const echoed = once(perf.child.stdout, 'data').then(() => true);
+    return perf.inTime(Promise.race([echoed, perf.closed.then(() => false)]));
+  }
+
+  async #readWithNames(): Promise<PerfScript> {
+    try {
+      for (const pid of this.#processes()) {
+        this.#runtimes.set(pid, runtimeOf(pid));
+        if (this.#runtimes.get(pid) === 'java') this.#jvms.set(pid, await writeJvmPerfMap(pid));
+      }
+      const script = await this.#read([]);
+      const empty = samplesIn(script.stacks.filter(({ symbols }) => symbols.length === 0));
+      return empty > emptyShareMax * script.samples ? await this.#read(['--hide-call-graph']) : script;
+    } finally {
+      for (const jvm of this.#jvms.values()) await jvm.remove();
+    }
+  }
+
   async #read(flags: readonly string[]): Promise<PerfScript> {
-    const script = new PerfScript({
-      fromSeconds: this.#marks.from.seconds,
-      toSeconds: this.#marks.to.seconds,
-    });
-    const perf = new Perf([
-      'script',
-      `--input=${this.#file}`,
-      '--no-inline',
-      '--fields=time,event,ip,sym,dso',
-      ...flags,
-    ]);
+    const { from, to } = this.#marks;
+    const script = new PerfScript({ fromSeconds: from.seconds, toSeconds: to.seconds });
+    // perf omits the parameters that tell overloads apart, and c++filt keeps them.
+    const names = findProgram('c++filt') === undefined ? [] : ['--no-demangle'];
+    // Without --force, root's perf ignores the perf map of a store that runs as another user.
+    const input = [`--input=${this.#file}`, '--force', '--no-inline', `--fields=${scriptFields}`];
+    const perf = new PerfProcess(this.#program, ['script', ...input, ...names, ...flags]);
     this.#perf = perf;
     createInterface(perf.child.stdout).on('line', (line) => script.addLine(line));
-    if ((await perf.inTime(perf.closed)) !== 0) throw new RkvError(perfAdvice(perf.errors));
+    if ((await perf.inTime(perf.closed)) !== 0) throw this.#failure();
     script.endSample();
     return script;
   }
+
+  /**
+   * An ordinary user gets no samples in the kernel, so the kernel's time is the CPU time that has no samples. The
+   * store's system time limits it, so that lost samples are not blamed on the kernel. Linux estimates system time from
+   * timer ticks, and the limit allows for the error of that estimate.
+   */
+  #hiddenKernelNs(sampledNs: number): number {
+    const { from, to } = this.#marks;
+    const cpuNs = to.cpuNs - from.cpuNs;
+    const errorNs = tickNs + 1.5 * Math.sqrt(cpuNs * tickNs);
+    return Math.min(cpuNs - sampledNs, to.systemNs - from.systemNs + errorNs);
+  }
 }
 
-function symbolNotes(counts: Stacks): string[] {
-  const unnamed = new Map([...counts].filter(([stack]) => stack.endsWith(noSymbol)));
-  if (totalNs(unnamed) <= notedShares.unnamed * totalNs(counts)) return [];
-  return [
-    `Over ${percent(notedShares.unnamed)} of the time is in code without symbols. Use a build that is not stripped, or install its debug symbols. A Node.js store must be started by rkv.`,
-  ];
+/** Returns the system time of a process and of its children that have exited. */
+function systemNsOf(pid: number): number {
+  const fields = readProc(`${pid}/stat`)
+    .replace(/^.*\) /s, '')
+    .split(' ');
+  return (Number(fields[12] ?? 0) + Number(fields[14] ?? 0)) * tickNs;
 }
 
-/** perf has no error codes, so its text decides. */
-function perfAdvice(errors: string): string {
-  if (/spawn perf ENOENT|perf(?:_\S+)?:? not found/.test(errors))
-    return 'perf is not installed. Install linux-perf on Debian, linux-tools-$(uname -r) on Ubuntu, or perf on Fedora';
-  if (/perf_event_paranoid|No permission|not permitted/i.test(errors))
-    return "perf is not allowed to sample the store. Run rkv as root, or as the store's user with the sysctl kernel.perf_event_paranoid at 2 or lower; a container needs --cap-add PERFMON";
-  return `perf failed (${oneLine(errors) || 'no message'}). Check that perf is version 5.5 or newer, and that TMPDIR has room`;
-}
-
-const errorLengthMax = 4000;
-
-class Perf {
-  readonly child: ChildProcessWithoutNullStreams;
-  readonly closed: Promise<number | null>;
-  errors = '';
-
-  constructor(args: readonly string[]) {
-    // The user's settings could change the output, or make perf download symbols. Ctrl-C must not reach perf.
-    const env = { ...process.env, PERF_CONFIG: '/dev/null', DEBUGINFOD_URLS: '', LC_ALL: 'C' };
-    this.child = spawn('perf', args, { env, detached: true });
-    const keep = (text: unknown): void => {
-      if (this.errors.length < errorLengthMax) this.errors += text;
-    };
-    this.child.on('error', keep).stderr.on('data', keep);
-    this.child.stdin.on('error', () => {});
-    this.closed = new Promise((resolve) => this.child.once('close', resolve));
-  }
-
-  inTime<Result>(step: Promise<Result>): Promise<Result> {
-    const timeout = setTimeout(() => this.kill(), stepMsMax);
-    return step.finally(() => clearTimeout(timeout));
-  }
-
-  kill(): void {
-    this.child.stdin.destroy();
-    if (this.child.pid !== undefined) this.child.kill('SIGKILL');
-  }
+/** Returns the likeliest reason for CPU time without samples, given what `perf record` printed. */
+function gapAdviceOf(errors: string): string {
+  if (/size limit reached/.test(errors))
+    return "perf's file reached its limit of 1 GB. Use a shorter --duration.";
+  if (/lost \d/.test(errors))
+    return 'perf lost samples because it could not write them in time. Stop other programs, or set TMPDIR to a faster disk.';
+  return 'perf misses time in threads that run very briefly, and when the kernel limits its sampling rate. Use a heavier load or a longer --duration.';
 }

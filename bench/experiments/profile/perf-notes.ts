@@ -1,0 +1,62 @@
+// Says which names and callers a recording of perf lacks, and how to get them.
+import { percent } from '../../../results/format.js';
+import type { JvmPerfMap } from './jvm-perf-map.js';
+import { pathFromHere } from './native-frames.js';
+import { type Runtime, symbolAdvice, type Unwinding } from './native-runtime.js';
+import type { SampledStack } from './perf-script.js';
+
+export interface SampledStore {
+  readonly unwinding: Unwinding;
+  readonly runtimes: ReadonlyMap<number, Runtime>;
+  readonly jvms: ReadonlyMap<number, JvmPerfMap>;
+}
+
+/** A note needs this share of the profile. Every healthy profile has a few samples without a name or a caller. */
+const notedShares = { unnamed: 0.1, withoutCallers: 0.5 };
+
+/** `totalSamples` includes the kernel's time if perf was not allowed to sample it. */
+export function symbolNotes(
+  stacks: readonly SampledStack[],
+  totalSamples: number,
+  { runtimes, jvms }: SampledStore,
+): string[] {
+  const places = new Map<string, { pid: number; file: string | undefined; samples: number }>();
+  for (const { pid, symbols, samples } of stacks) {
+    const [innermost] = symbols;
+    if (innermost === undefined || innermost.name !== undefined) continue;
+    if (innermost.origin !== 'file' && innermost.origin !== 'generated') continue;
+    const file = innermost.origin === 'file' ? innermost.path : undefined;
+    const key = file ?? runtimes.get(pid) ?? 'other';
+    places.set(key, { pid, file, samples: samples + (places.get(key)?.samples ?? 0) });
+  }
+  if (samplesIn([...places.values()]) <= notedShares.unnamed * totalSamples) return [];
+  const { pid, file } = [...places.values()].sort((a, b) => b.samples - a.samples)[0]!;
+  const advice =
+    (file === undefined ? jvms.get(pid)?.symbolAdvice : undefined) ??
+    symbolAdvice(runtimes.get(pid) ?? 'other', file && pathFromHere(pid, file));
+  return [
+    `Over ${percent(notedShares.unnamed)} of the time is in code without symbols, mainly in ${advice}.`,
+  ];
+}
+
+export function callerNotes(stacks: readonly SampledStack[], { unwinding, jvms }: SampledStore): string[] {
+  if (stacks.some(({ pid }) => jvms.get(pid)?.omitsFramePointers))
+    return [
+      'The callers of Java methods are missing or wrong. Start Java with -XX:+PreserveFramePointer, or let --store start it.',
+    ];
+  const alone = stacks.filter(
+    ({ symbols }) => symbols.filter(({ origin }) => origin !== 'kernel').length < 2,
+  );
+  // Code without symbols has its own note, whose advice comes first.
+  const named = alone.filter(({ symbols }) => symbols.at(-1)?.name !== undefined);
+  if (samplesIn(named) <= notedShares.withoutCallers * samplesIn(stacks)) return [];
+  return [
+    unwinding === 'frame pointers'
+      ? "Most functions have no callers. Compile the store's C and C++ code with -fno-omit-frame-pointer."
+      : 'Most functions have no callers. Use a perf that was built with libunwind or libdw, and compile the store with -fasynchronous-unwind-tables.',
+  ];
+}
+
+export function samplesIn(stacks: readonly { readonly samples: number }[]): number {
+  return stacks.reduce((sum, { samples }) => sum + samples, 0);
+}
