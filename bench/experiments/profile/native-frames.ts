@@ -88,7 +88,7 @@ function libraryAt(path: string): string | undefined {
   return /([^/]+?)(?:-[\d.]+)?\.so[.\d]*$/.exec(path)?.[1];
 }
 
-/** Reads a name from the perf map of a JVM or of V8. The names of other runtimes stay as they are. */
+/** Reads a name from the perf map of V8, .NET or a JVM. The names of other runtimes stay as they are. */
 function generatedFunction(symbol: string): NamedFunction {
   // V8 marks each compiled version of a function with its tier, as in `JS:*get /app/store.js:12:3`.
   const [, script, path, line] =
@@ -99,6 +99,10 @@ function generatedFunction(symbol: string): NamedFunction {
       : /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1];
     return { name: script || '(anonymous)', file: `${path.replace(/^file:\/\//, '')}:${line}`, library };
   }
+  // .NET adds the assembly and the tier, as in `instance void [app] Store::Get(int32)[OptimizedTier1]`.
+  const [, assembly, member] = /^.*? \[([\w.-]+)\] (\S.*::.*\))(?:\[\w+\])?$/.exec(symbol) ?? [];
+  if (member !== undefined)
+    return { name: member, library: /^(?:System|Microsoft)\./.test(assembly!) ? 'dotnet' : undefined };
   if (jvmCode.test(symbol)) return { name: symbol, library: 'jvm' };
   const method = /^[\w.$[\]]+ ([^\s(]+\(.*\))$/.exec(symbol)?.[1];
   if (method === undefined) return { name: symbol };

@@ -59,6 +59,8 @@ export function symbolAdvice(runtime: Runtime, file: string | undefined): string
   if (file === undefined) return generatedCodeAdvice[runtime];
   if (runtime === 'dotnet' && file.endsWith('.dll'))
     return 'precompiled .NET code. Start the store with DOTNET_ReadyToRun=0, DOTNET_PerfMapEnabled=1 and DOTNET_EnableWriteXorExecute=0 in its environment';
+  if (/\/lib(?:jvm|clrjit)\.so$/.test(file))
+    return `${basename(file)}, which compiles the store's code. Use a longer --warm-up, or install its debug symbols`;
   if (isGoProgram(file)) return `${basename(file)}. Build it without -s in -ldflags, and do not strip it`;
   return `${basename(file)}. Use a build that is not stripped, or install its debug symbols`;
 }

@@ -24,7 +24,7 @@ export function symbolNotes(
   for (const { pid, symbols, samples } of stacks) {
     const [innermost] = symbols;
     if (innermost === undefined || innermost.name !== undefined) continue;
-    if (innermost.origin !== 'file' && innermost.origin !== 'generated') continue;
+    if (innermost.origin === 'kernel' || innermost.origin === 'vdso') continue;
     const file = innermost.origin === 'file' ? innermost.path : undefined;
     const key = file ?? runtimes.get(pid) ?? 'other';
     places.set(key, { pid, file, samples: samples + (places.get(key)?.samples ?? 0) });

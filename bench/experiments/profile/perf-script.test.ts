@@ -63,6 +63,7 @@ test.each([
   ['long app.Store.get(int[], java.lang.String)', 'app.Store.get(int[], java.lang.String)'],
   ['void app.Store$$Lambda$14/0x00007f2c01000a08.run()', 'app.Store$$Lambda.run()'],
   ['byte[] java.lang.String.getBytes()', 'java.lang.String.getBytes() [java]'],
+  ['instance void [app] Store::Get(int32)[OptimizedTier1]', 'Store::Get(int32)'],
   ['Interpreter', 'Interpreter [jvm]'],
   ['JS:*get /app/store.js:12:3', 'get (/app/store.js:12)'],
   ['JS:^get /app/node_modules/lru/index.js:2:1', 'get (/app/node_modules/lru/index.js:2) [lru]'],
@@ -72,9 +73,10 @@ test.each([
 
 test.each([
   ['other', '/missing/server', /in server\. Use a build that is not stripped/],
-  ['java', '/missing/libjvm.so', /in libjvm\.so\. .* debug symbols/],
+  ['java', '/missing/libjvm.so', /in libjvm\.so.* --warm-up/],
   ['node', '/tmp/perf-7.map', /--perf-basic-prof/],
   ['dotnet', '/memfd:doublemapper (deleted)', /DOTNET_PerfMapEnabled=1/],
+  ['dotnet', '[unknown]', /DOTNET_PerfMapEnabled=1/],
   ['other', '//anon', /just-in-time compiler/],
 ] as const)('the advice for %s code without symbols in %s fits', (runtime, path, advice) => {
   const { stacks } = parse(header, ` 7f10 [unknown] (${path})`);
