@@ -11,7 +11,7 @@ export const profileSchema = z.object({
   /** `driver` is the load threads, which include an in-process store. */
   subject: z.enum(['store', 'driver']),
   /**
-   * One side, or the baseline and a candidate. Empty if nothing could be profiled, and `notes` then says why.
+   * The profile has one side, or the baseline and a candidate. The list is empty if nothing could be profiled, and `notes` then says why.
    * `measured` describes the store and the load.
    */
   sides: z.array(
@@ -19,11 +19,14 @@ export const profileSchema = z.object({
   ),
   pairs: z.number().optional(),
   confidence: z.number().optional(),
-  /** For one side, the costliest functions. For two, those that changed beyond the noise, largest increase first. */
+  /**
+   * A profile of one side lists the costliest functions. A comparison lists the functions that changed beyond the noise,
+   * from the largest increase to the largest saving, with the load generator's functions in the middle.
+   */
   functions: z.array(
     z.object({
       name: z.string(),
-      /** For a library's function: the program's own function that accounts for most of the time or the change. */
+      /** The program's own function that calls a library's function, and accounts for most of its time or the change. */
       caller: z.string().optional(),
       /** The time in the function itself, without the functions that it calls. */
       ns: z.number(),

@@ -45,7 +45,7 @@ export class ProfiledLoad {
   stop(): Stacks | undefined {
     clearTimeout(this.#timer);
     while (this.#ahead.length > 0) this.#passEdge();
-    return this.#sampler?.stop('thread');
+    return this.#sampler?.stop();
   }
 
   #passEdge(): void {

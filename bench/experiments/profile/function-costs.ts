@@ -1,32 +1,35 @@
 // Turns stacks into the time of each function, and finds the functions whose time differs between two sides.
 import type { ProfiledFunction } from '../../../results/profile.js';
-import { addTime, attribute, type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
+import { addTime, attribute, libraryOf, type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
+import { eventLoop, rkvLibrary, switchingSides } from '../../load/v8-stacks.js';
 import { mean, meanInterval } from '../../statistics/significance.js';
 
-/** Smaller functions have too few samples, and testing them would widen every interval. */
+/** Functions with a smaller share of the time have too few samples, and testing them would widen every interval. */
 const shareMin = 0.003;
 
 /** Returns the functions with the most time first. */
 export function costliestFunctions(stacks: Stacks): ProfiledFunction[] {
   const callers = callersIn(stacks);
   const nsMin = shareMin * totalNs(stacks);
-  return [...ownTimes(stacks)]
+  return [...selfTimes(stacks)]
     .filter(([, ns]) => ns >= nsMin)
     .map(([name, ns]) => ({ name, caller: mainCaller(callers.get(name), ns), ns }))
     .sort((a, b) => b.ns - a.ns);
 }
 
 /**
- * Each side has one entry for each pair. This is the Benjamini-Hochberg procedure: the fewer functions are listed, the
- * wider their intervals. Equal sides therefore list nothing with the given confidence.
+ * Returns the functions whose time differs, from the largest increase to the largest saving. Each side has one entry for
+ * each pair. This is the Benjamini-Hochberg procedure: the fewer functions are listed, the wider their intervals. Equal
+ * sides therefore list nothing with the given confidence.
  */
 export function changedFunctions(
   { baseline, candidate }: Record<'baseline' | 'candidate', readonly Stacks[]>,
   confidence: number,
 ): ProfiledFunction[] {
   // The choice of functions ignores the sides, so it does not bias the test.
-  const tested = costliestFunctions(sumOf([...baseline, ...candidate]));
-  const [before, after] = [baseline.map(ownTimes), candidate.map(ownTimes)];
+  const all = sumOf([...baseline, ...candidate]);
+  const tested = costliestFunctions(all).filter(({ name }) => name !== switchingSides);
+  const [before, after] = [baseline.map(selfTimes), candidate.map(selfTimes)];
   const callers = callersIn(sumOf([...candidate, sumOf(baseline, -1)], 1 / baseline.length));
   const estimate = ({ name }: ProfiledFunction, level: number) => {
     const times = after.map((pair) => pair.get(name) ?? 0);
@@ -37,14 +40,37 @@ export function changedFunctions(
   for (let listed = tested; ; ) {
     const level = 1 - ((1 - confidence) * listed.length) / tested.length;
     const changed = listed
-      .map((one) => estimate(one, level))
+      .map((profiled) => estimate(profiled, level))
       .filter(({ change }) => change.low > 0 || change.high < 0);
-    if (changed.length === listed.length) return changed.sort((a, b) => b.change.ns - a.change.ns);
+    if (changed.length === listed.length) return ranked(changed, generatorFunctions(all));
     listed = changed;
   }
 }
 
-function ownTimes(stacks: Stacks): Map<string, number> {
+/**
+ * Reports show both ends of the list, so the load generator's functions go in the middle. Their code is the same on both
+ * sides, and their time per operation changes only because a slower side spreads fixed costs over fewer operations.
+ */
+function ranked(changed: readonly ProfiledFunction[], generator: ReadonlySet<string>): ProfiledFunction[] {
+  const tierOf = ({ name, change }: ProfiledFunction): number =>
+    generator.has(name) ? 0 : Math.sign(change!.ns);
+  return changed.toSorted((a, b) => tierOf(b) - tierOf(a) || b.change!.ns - a.change!.ns);
+}
+
+/** In a profile of load threads, returns rkv's functions and the parts of Node.js that mostly work for them. */
+function generatorFunctions(stacks: Stacks): Set<string> {
+  const balances = new Map<string, number>();
+  let hasGenerator = false;
+  for (const [stack, ns] of stacks) {
+    const owner = stack.split(';').findLast((frame) => libraryOf(frame) !== 'node') ?? eventLoop;
+    const isRkv = libraryOf(owner) === rkvLibrary;
+    hasGenerator ||= isRkv;
+    addTime(balances, attribute(stack).name, isRkv || [eventLoop, '(program)'].includes(owner) ? ns : -ns);
+  }
+  return new Set([...balances].flatMap(([name, balance]) => (hasGenerator && balance > 0 ? name : [])));
+}
+
+function selfTimes(stacks: Stacks): Map<string, number> {
   const times = new Map<string, number>();
   for (const [stack, ns] of stacks) addTime(times, attribute(stack).name, ns);
   return times;

@@ -1,22 +1,25 @@
 // Fits the profiles of a suite's loads into the time that is left. Only the clock decides how many pairs a profile gets,
 // never its results, so its intervals stay valid.
 
-/** The intervals allow only one look. A profile that is cut short needs `min`. */
+/** The intervals are valid only if they are computed once, after the last pair. A profile that is cut short needs at least `min` pairs. */
 export const pairCounts = { wanted: 8, min: 3 };
 /** A shorter run has too few samples. */
 const durationMsMin = 250;
-/** The time that a pair takes beyond its measurement, until one has been timed. */
+/** The time that a pair takes beyond its measurement, until a pair has been timed. */
 const firstOverheadMs = 600;
 
 interface ProfileNeeds {
   readonly sides: number;
   /** The time of each side in each pair, if there is no hurry. */
   readonly durationMs: number;
-  /** The loads that still need a profile, including this one. */
+  /** The loads that still need a profile, including the current load. */
   readonly loads: number;
 }
 
-/** The time for one load. It gets an equal share, but the worst load comes first, and may take more to reach `min` pairs. */
+/**
+ * The time for the profile of one load. Each load gets an equal share of the time that is left, but the worst load comes
+ * first, and may take more than its share to reach the minimum number of pairs.
+ */
 export class ProfileBudget {
   readonly #needs: ProfileNeeds;
   readonly #now: () => number;

@@ -1,4 +1,4 @@
-// Profiles the sides of a comparison in fresh pairs. The comparison is decided by then, and nothing here can change it.
+// Profiles the sides of a comparison in fresh pairs. The comparison is decided by then, and nothing here can change its outcome.
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
@@ -14,13 +14,13 @@ import type { Recording } from './recorder.js';
 import { noProfile, saveProfile } from './save-profile.js';
 
 interface ProfileRequest {
-  /** The first is the baseline. */
+  /** The first side is the baseline. */
   readonly sides: readonly (SeriesRun & { readonly label: string })[];
   readonly wish: ProfileWish;
   readonly confidence: number;
   /** The load's name in a suite. */
   readonly load?: string;
-  /** Set if the comparison has used slices, which overrules any doubt about them. */
+  /** Set if the comparison has used slices. The profile then uses slices too, even if `sliceObstacle` objects. */
   readonly wasSliced?: boolean;
   /** Shortens the pairs, and limits their number. */
   readonly budget?: ProfileBudget;
@@ -53,7 +53,7 @@ export async function profileSides(series: Series, request: ProfileRequest): Pro
 }
 
 /**
- * Profiles the loads of a suite briefly, and stops at the first that cannot be profiled. `deadlineMs` is a time of
+ * Profiles the loads of a suite briefly, and stops at the first load that cannot be profiled. `deadlineMs` is a time of
  * `performance.now()`, or Infinity.
  */
 export async function profileLoads(

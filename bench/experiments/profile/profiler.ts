@@ -1,28 +1,30 @@
 // Chooses what to profile in one run, and with which profiler.
-import { realpathSync } from 'node:fs';
 import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { allowInlining } from '../../../platform/v8-flags.js';
 import type { Profile } from '../../../results/profile.js';
 import type { Results } from '../../../results/schema.js';
-import { type Stacks, sumOf } from '../../../results/stacks.js';
+import { sumOf } from '../../../results/stacks.js';
 import { loadText, storeText } from '../../../results/text/run-subject.js';
 import { type BenchPlan, startsStore } from '../../config/bench-plan.js';
 import type { ProfileWish } from '../../config/profile-flags.js';
 import { mayBeInProcess } from '../../load/in-process.js';
 import { plannedMs } from '../../load/load-plan.js';
 import type { LoadHost } from '../../load/load-threads.js';
+import type { Edge } from '../../load/v8-sampler.js';
 import type { RunProfiler } from '../../run/run-profiler.js';
 import { GuardedFolder } from '../../stores/guarded-folder.js';
 import { listeningProcesses } from '../../stores/listening-processes.js';
-import { moduleFiles } from '../../stores/module-files.js';
-import { processTree } from '../../stores/process-tree.js';
+import { ServerUsage } from '../../stores/probes/process-usage.js';
 import type { RuntimeOptions } from '../../stores/runtime-options.js';
 import type { StartedStore } from '../../stores/started-store.js';
 import type { SeriesRun } from '../series/series.js';
+import { withMissingTime } from './account-for-time.js';
+import { HookFolder } from './hook-folder.js';
 import { NodeRecorder } from './node-recorder.js';
-import { PerfRecorder } from './perf-recorder.js';
+import { nativeRuntimeOptions, PerfRecorder } from './perf-recorder.js';
 import type { Recorder, Recording } from './recorder.js';
 import { noProfile, saveProfile } from './save-profile.js';
+import { ThreadRecorder } from './thread-recorder.js';
 
 /** A sample of perf takes 16 KB, so longer runs are sampled less often. Odd periods avoid lockstep with timers. */
 const sampling = { periodUsMin: 331, perCore: 9973, assumedMs: 20_000 };
@@ -40,12 +42,17 @@ function periodUsOf(plan: BenchPlan): number {
 
 export class Profiler implements RunProfiler {
   readonly subject: Profile['subject'];
-  /** After the run: the time per operation, unless there was a failure. */
+  /** Once the run is saved, this has the time per operation, unless there was a failure. */
   recording: Recording = { stacks: new Map(), notes: [] };
   /** Says why there is no profile, and what to do. */
   failure: string | undefined;
-  readonly #threadStacks: Stacks[] = [];
-  readonly #node = new NodeRecorder();
+  readonly #threads = new ThreadRecorder();
+  readonly #usage = new ServerUsage();
+  /** The store's CPU time at each mark, if the system reports it. */
+  readonly #cpuUs: Partial<Record<Edge, number | undefined>> = {};
+  /** The store is these processes and their descendants. */
+  #pids: readonly number[] = [];
+  #hooks: HookFolder | undefined;
   #folder: GuardedFolder | undefined;
   #recorder: Recorder | undefined;
   #hasSameProcesses = (): boolean => true;
@@ -57,38 +64,41 @@ export class Profiler implements RunProfiler {
   open(plan: BenchPlan): Promise<RuntimeOptions | undefined> {
     return this.#attempt(async () => {
       if (plan.agents !== undefined) throw new RkvError('agents generate the load. Profile without them');
-      if (this.subject === 'driver') return void allowInlining(false);
-      this.#folder = new GuardedFolder();
+      if (this.subject === 'driver') {
+        this.#recorder = this.#threads;
+        return void allowInlining(false);
+      }
       if (!startsStore(plan)) return undefined;
-      return { NODE_OPTIONS: await this.#node.listen(this.#folder.path) };
+      this.#hooks = new HookFolder();
+      // The bundled cluster runs as rkv's user, and gets the option as one argument, which takes no quotes.
+      if (plan.store?.launch === undefined)
+        return { NODE_OPTIONS: `--require=${this.#hooks.install({ isForAnyUser: false })}` };
+      const hook = this.#hooks.install({ isForAnyUser: true });
+      return { ...nativeRuntimeOptions, NODE_OPTIONS: `--require "${hook.replace(/["\\]/g, '\\$&')}"` };
     });
   }
 
   async start(plan: BenchPlan, store: StartedStore | undefined): Promise<void> {
     if (this.subject === 'driver') return;
     await this.#attempt(async () => {
-      const listening = listeningProcesses(plan.endpoints);
-      const pids = store?.pids() ?? listening;
+      const servers = listeningProcesses(plan.endpoints);
+      const pids = store?.pids() ?? servers;
+      this.#pids = pids;
       if (store !== undefined)
         this.#hasSameProcesses = () => store.lost.length === 0 && store.pids().join() === pids.join();
-      // A script in Node.js may only be the launcher of the server.
-      const serving = listening.flatMap((pid) => processTree(pid) ?? pid);
-      const hooked = this.#node.pids.filter((pid) => serving.length === 0 || serving.includes(pid));
-      if (hooked.length > 0) {
-        this.#recorder = this.#node;
-        const userFiles = (plan.store?.modules ?? []).flatMap(({ path }) => moduleFiles(path));
-        return this.#node.start(
-          hooked,
-          periodUsOf(plan),
-          userFiles.map((file) => realpathSync(file)),
-        );
-      }
-      if (process.platform !== 'linux') throw new RkvError('this store needs perf, which runs only on Linux');
-      if (pids.length === 0)
+      if (pids.length === 0 && process.platform === 'linux')
         throw new RkvError(
           "rkv cannot see the store's processes. Let --store start it, run rkv on its machine as its user, or use --profile-driver",
         );
-      const perf = new PerfRecorder(this.#folder!.path, pids, periodUsOf(plan));
+      // The process that listens decides, because a script in Node.js may only be the launcher of a native server.
+      if (this.#hooks?.pidsAt('loaded').some((pid) => servers.length === 0 || servers.includes(pid))) {
+        const node = new NodeRecorder(this.#hooks, { roots: pids, servers });
+        this.#recorder = node;
+        return node.start(periodUsOf(plan));
+      }
+      if (process.platform !== 'linux') throw new RkvError('this store needs perf, which runs only on Linux');
+      this.#folder = new GuardedFolder();
+      const perf = new PerfRecorder(this.#folder.path, pids, periodUsOf(plan));
       this.#recorder = perf;
       return perf.start();
     });
@@ -101,14 +111,15 @@ export class Profiler implements RunProfiler {
       phaseMs: { from: warmUpMs, to: warmUpMs + durationMs },
       periodUs: this.subject === 'driver' ? periodUsOf(run) : undefined,
     };
+    let opened = 0;
     let begun = 0;
     const openThread: LoadHost['openThread'] = (plan) => {
       const thread = host.openThread({ ...plan, profiling });
+      const index = opened++;
       thread.on('message', (message) => {
-        if (message.kind === 'finished' && message.stacks) this.#threadStacks.push(message.stacks);
+        this.#threads.addMessage(index, message);
         // The phase lasts from its start in the first thread to its end in the last.
-        if (message.kind === 'edge' && (message.edge === 'to' || begun++ === 0))
-          this.#recorder?.mark(message.edge);
+        if (message.kind === 'edge' && (message.edge === 'to' || begun++ === 0)) this.#mark(message.edge);
       });
       return thread;
     };
@@ -119,21 +130,22 @@ export class Profiler implements RunProfiler {
     await this.#attempt(async () => {
       if (!this.#hasSameProcesses())
         throw new RkvError(
-          'a process of the store exited or started during the run. Profile a run in which none does',
+          'a server of the store exited or was restarted during the run. Profile a run without such a fault',
         );
-      this.recording = (await this.#recorder?.stop()) ?? { stacks: sumOf(this.#threadStacks), notes: [] };
+      const recording = await this.#recorder!.stop();
+      this.recording = { ...recording, stacks: withMissingTime(recording.stacks, this.#measuredNs()) };
     });
   }
 
   async save(folder: string, results: Results): Promise<Profile> {
     const about = { name: 'profile', subject: this.subject };
     const profile = await this.#attempt(() => {
-      const { stacks, notes } = this.recording;
+      const { stacks } = this.recording;
       const operations = results.total.ok;
       if (operations === 0) throw new RkvError('no measured operation succeeded');
       if (stacks.size === 0) throw new RkvError('the profiler took no samples. Use a longer or heavier load');
       const measured = `${storeText(results)}: ${loadText(results)}`;
-      this.recording = { stacks: sumOf([stacks], 1 / operations), notes, measured };
+      this.recording = { ...this.recording, stacks: sumOf([stacks], 1 / operations), measured };
       return saveProfile(folder, about, [{ label: this.subject, recordings: [this.recording] }]);
     });
     return profile ?? noProfile(about, this.failure!);
@@ -141,8 +153,20 @@ export class Profiler implements RunProfiler {
 
   async close(): Promise<void> {
     if (this.subject === 'driver') allowInlining(true);
-    await Promise.allSettled([this.#recorder?.close(), this.#node.close()]);
-    await this.#folder?.remove().catch(() => {});
+    await this.#recorder?.close().catch(() => {});
+    await Promise.allSettled([this.#folder?.remove(), this.#hooks?.remove()]);
+  }
+
+  #mark(edge: Edge): void {
+    this.#recorder?.mark(edge);
+    this.#cpuUs[edge] = this.#usage.read(this.#pids)?.cpuUs;
+  }
+
+  /** Returns the CPU time that the subject used between the marks, or undefined if it is unknown. */
+  #measuredNs(): number | undefined {
+    if (this.subject === 'driver') return this.#threads.measuredNs();
+    const { from, to } = this.#cpuUs;
+    return from === undefined || to === undefined ? undefined : (to - from) * 1000;
   }
 
   /** Skips the step if an earlier one failed. */

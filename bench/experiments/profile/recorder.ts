@@ -1,10 +1,10 @@
 import type { Stacks } from '../../../results/stacks.js';
 import type { Edge } from '../../load/v8-sampler.js';
 
-/** A profiler that is sampling a store. */
+/** A profiler that is sampling a store or a driver. */
 export interface Recorder {
   mark(edge: Edge): void;
-  /** Resolves with the CPU time between the marks. */
+  /** Resolves with the CPU time that was sampled between the marks. */
   stop(): Promise<Recording>;
   /** Ends the profiler and removes its files, whether or not it was stopped. */
   close(): Promise<void>;
@@ -14,6 +14,8 @@ export interface Recording {
   readonly stacks: Stacks;
   /** Describes the store and the load, once the run has ended. */
   readonly measured?: string;
-  /** What the stacks lack, and what to do about it. */
+  /** Each note says what the stacks lack, such as symbols or callers, and what to do about it. */
   readonly notes: readonly string[];
+  /** The likely reason for missing time, with advice. It is shown only if account-for-time.ts finds a large gap. */
+  readonly gapAdvice?: string | undefined;
 }

@@ -1,0 +1,79 @@
+// The rule for every profiler: a profile accounts for the CPU time that its subject was measured to use, or says how much
+// is missing and why. Time that is in the profile without a function's name does not count as accounted for.
+import { percent } from '../../../results/format.js';
+import { attribute, noSymbol, type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
+import type { Recording } from './recorder.js';
+
+export const otherThreads = '(other threads)';
+const notSampled = '(not sampled)';
+const program = '(program)';
+
+/** The profiler and the scheduler are read at slightly different moments, and sampling has its own error. */
+const gapShareMin = 0.05;
+/** A profile gets a note from this share of time without a name. */
+const notedShare = 0.2;
+/** A plain Node.js server spends this much of its time in the native code that reads and parses its requests. */
+const usualProgramShare = 0.45;
+
+const perfAdvice = 'To profile native code with perf, start the store with "env -u NODE_OPTIONS".';
+
+/** Adds the measured CPU time that the profiler missed as a frame of its own, so that every total and graph shows it. */
+export function withMissingTime(stacks: Stacks, measuredNs: number | undefined): Stacks {
+  const gapNs = (measuredNs ?? 0) - totalNs(stacks);
+  if (stacks.size === 0 || !(gapNs > gapShareMin * (measuredNs ?? 0))) return stacks;
+  return sumOf([stacks, new Map([[notSampled, gapNs]])]);
+}
+
+interface AccountedSide {
+  readonly label: string;
+  readonly recordings: readonly Recording[];
+}
+
+/** Returns at most one note, however many sides and pairs the profile has. */
+export function accountingNotes(sides: readonly AccountedSide[], subject: 'store' | 'driver'): string[] {
+  const lacking = sides
+    .map(({ label, recordings }) => ({ label, recordings, shares: namelessShares(recordings) }))
+    .filter(({ shares }) => excessOf(shares) >= notedShare);
+  if (lacking.length === 0) return [];
+  const amounts = lacking.map(
+    ({ label, shares }) => `${percent(totalNs(shares))}${sides.length > 1 ? ` for ${label}` : ''}`,
+  );
+  const recordings = lacking.flatMap((side) => side.recordings);
+  const shares = namelessShares(recordings);
+  const reasons = [...shares]
+    .map(([name, share]) => ({ name, excess: excessOf(new Map([[name, share]])) }))
+    .filter(({ excess }) => excess >= notedShare / shares.size / 2)
+    .sort((a, b) => b.excess - a.excess)
+    .map(({ name }) => reasonOf(name, recordings, subject));
+  return [
+    `The profile names no function for part of the ${subject}'s CPU time: ${amounts.join(', ')}. ${reasons.join(' ')}`,
+  ];
+}
+
+/** Maps each kind of time without a function's name to its share of all the time. */
+function namelessShares(recordings: readonly Recording[]): Map<string, number> {
+  const stacks = sumOf(recordings.map((recording) => recording.stacks));
+  const allNs = totalNs(stacks);
+  const shares = new Map<string, number>();
+  for (const [stack, ns] of stacks) {
+    const { name } = attribute(stack);
+    const kind = [notSampled, otherThreads, program].includes(name) ? name : name === noSymbol && noSymbol;
+    if (kind) shares.set(kind, (shares.get(kind) ?? 0) + ns / allNs);
+  }
+  return shares;
+}
+
+function excessOf(shares: ReadonlyMap<string, number>): number {
+  return totalNs(new Map(shares)) - Math.min(shares.get(program) ?? 0, usualProgramShare);
+}
+
+function reasonOf(name: string, recordings: readonly Recording[], subject: 'store' | 'driver'): string {
+  const advice = subject === 'store' ? ` ${perfAdvice}` : '';
+  if (name === otherThreads)
+    return `${name} is libuv's thread pool (files, crypto, compression) and the threads of native addons, which V8 cannot sample.${advice}`;
+  if (name === program)
+    return `${name} is native code of Node.js or of an addon that no JavaScript called.${advice}`;
+  if (name === noSymbol) return `${name} is code for which perf found no symbols.`;
+  const gapAdvice = recordings.find((recording) => recording.gapAdvice)?.gapAdvice;
+  return `${name} is time that the profiler missed. ${gapAdvice ?? 'Use a shorter run on an idle machine.'}`;
+}
