@@ -1,18 +1,20 @@
 // The rule for every profiler: a profile accounts for the CPU time that its subject was measured to use, or says how much
 // is missing and why. Time that is in the profile without a function's name does not count as accounted for.
 import { percent } from '../../../results/format.js';
-import { attribute, noSymbol, type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
+import { addTime, attribute, noSymbol, type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
+import { frameParts } from './frame-parts.js';
 import type { Recording } from './recorder.js';
 
 export const otherThreads = '(other threads)';
 const notSampled = '(not sampled)';
 const program = '(program)';
+const namelessKinds = [notSampled, otherThreads, program, noSymbol];
 
-/** The profiler and the scheduler are read at slightly different moments, and sampling has its own error. */
+/** A smaller gap is ignored, because the profiler and the scheduler are read at slightly different moments. */
 const gapShareMin = 0.05;
-/** A profile gets a note from this share of time without a name. */
+/** A profile gets a note if at least this share of its time has no name. */
 const notedShare = 0.2;
-/** A plain Node.js server spends this much of its time in the native code that reads and parses its requests. */
+/** A healthy Node.js server can spend up to this share of its time in the native code that reads and parses its requests. */
 const usualProgramShare = 0.45;
 
 const perfAdvice = 'To profile native code with perf, start the store with "env -u NODE_OPTIONS".';
@@ -56,15 +58,16 @@ function namelessShares(recordings: readonly Recording[]): Map<string, number> {
   const allNs = totalNs(stacks);
   const shares = new Map<string, number>();
   for (const [stack, ns] of stacks) {
-    const { name } = attribute(stack);
-    const kind = [notSampled, otherThreads, program].includes(name) ? name : name === noSymbol && noSymbol;
-    if (kind) shares.set(kind, (shares.get(kind) ?? 0) + ns / allNs);
+    const { name, library } = frameParts(attribute(stack).name);
+    // The time of a system call is explained even if the function that made the call has no symbol.
+    if (namelessKinds.includes(name) && library !== 'kernel') addTime(shares, name, ns / allNs);
   }
   return shares;
 }
 
-function excessOf(shares: ReadonlyMap<string, number>): number {
-  return totalNs(new Map(shares)) - Math.min(shares.get(program) ?? 0, usualProgramShare);
+/** Returns the share of time without a name, beyond what a healthy Node.js process has in `(program)`. */
+function excessOf(shares: Map<string, number>): number {
+  return totalNs(shares) - Math.min(shares.get(program) ?? 0, usualProgramShare);
 }
 
 function reasonOf(name: string, recordings: readonly Recording[], subject: 'store' | 'driver'): string {

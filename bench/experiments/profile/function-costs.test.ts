@@ -1,9 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Stacks } from '../../../results/stacks.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
-import { withFolder } from '../../testing/run-rkv.js';
 import { changedFunctions, costliestFunctions } from './function-costs.js';
-import { saveProfile } from './save-profile.js';
 
 /** Returns a function that makes eight pairs' stacks of one side, with up to 10% noise. */
 function simulation(): (times: Record<string, number>) => Stacks[] {
@@ -59,12 +57,20 @@ test("the kernel's functions count as one system call", () => {
   expect(costliestFunctions(stacks)).toEqual([{ name: 'write [kernel]', caller: 'send', ns: 7 }]);
 });
 
-test('functions are matched although their files have different names', async () => {
+test("rkv's functions come after the user's, and its switching between the sides is not listed", () => {
   const side = simulation();
-  const sides = ['old.js', 'new.js'].map((label) => ({
-    label,
-    recordings: side({ [`get (${label})`]: 100 }).map((stacks) => ({ stacks, notes: [] })),
-  }));
-  const about = { name: 'profile', subject: 'store', confidence: 0.99 } as const;
-  expect((await withFolder((folder) => saveProfile(folder, about, sides))).functions).toEqual([]);
+  const times = (factor: number) => ({
+    '(switching sides) [rkv]': 900 * factor,
+    'work [rkv]': 700 * factor,
+    'work [rkv];hrtime [node]': 500 * factor,
+    'work [rkv];run;get [cache]': 100 * factor,
+    'work [rkv];run;sort [node]': 50 * factor,
+  });
+  const namesOf = (before: number, after: number): string[] =>
+    changedFunctions({ baseline: side(times(before)), candidate: side(times(after)) }, 0.95).map(
+      ({ name }) => name,
+    );
+  const names = ['get [cache]', 'sort [node]', 'work [rkv]', 'hrtime [node]'];
+  expect(namesOf(1, 2)).toEqual(names);
+  expect(namesOf(2, 1)).toEqual(names.toReversed());
 });

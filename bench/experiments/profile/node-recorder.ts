@@ -136,6 +136,6 @@ function gapAdvice(unseen: readonly NodeThread[], phaseUs: number): string {
   const names = new Set(busy.map(({ pid }) => readProc(`${pid}/comm`).replace(/\P{ASCII}|\p{C}/gu, '')));
   names.delete('');
   if (names.size === 0)
-    return 'It was used by worker threads that exited, by processes that were killed, or by short-lived programs other than Node.js. Keep the workers running until the run ends.';
+    return "It was used by worker threads that exited, or by processes that were killed or exited without V8's profiler. Keep the workers running until the run ends, and let Node.js processes inherit NODE_OPTIONS.";
   return `V8's profiler did not run in some of the store's processes (${[...names].sort().join(', ')}). A Node.js process must inherit NODE_OPTIONS, and return to its event loop. To profile other programs with perf, start the store with "env -u NODE_OPTIONS".`;
 }

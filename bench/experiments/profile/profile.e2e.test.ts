@@ -1,5 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -41,9 +42,26 @@ const inProcess = (turns: number): string => `${planted}
   export default { name: 'own', operations: ['get', 'put'], open: () => ({ run() { planted(${turns}); return { kind: 'ok' }; } }) };`;
 const files = {
   'server.c': nativeServer,
-  'server.cjs': `${planted}
-    require('net').createServer((socket) => socket.on('error', () => {}).on('data', (byte) => { planted(1e6); socket.write(byte); }))
-      .listen(Number(process.argv[2]), '127.0.0.1');`,
+  // The enum needs a compiler. The store is busy just after it listens.
+  'server.ts': `import { createServer } from 'node:net';
+    enum Turns { Many = 1e6 }
+    ${planted}
+    createServer((socket) => socket.on('error', () => {}).on('data', (byte: Buffer) => { planted(Turns.Many); socket.write(byte); }))
+      .listen(Number(process.argv[2]), '127.0.0.1', () => planted(1e8));`,
+  // The first request starts a process, which starts a worker thread. With `hidden`, the process does not get the hook.
+  'late.cjs': `const { Worker, parentPort } = require('worker_threads');
+    ${planted}
+    if (parentPort) parentPort.on('message', () => { planted(5e6); parentPort.postMessage(1); });
+    else if (process.send) {
+      const worker = new Worker(__filename).on('message', () => process.send(1));
+      process.on('message', () => worker.postMessage(1));
+    } else {
+      let child;
+      require('net').createServer((socket) => socket.on('error', () => {}).on('data', (byte) => {
+        child ??= require('child_process').fork(__filename, process.argv[3] === 'hidden' ? { env: {} } : {});
+        child.once('message', () => socket.write(byte)).send(1);
+      })).listen(Number(process.argv[2]), '127.0.0.1');
+    }`,
   'driver.mjs': `import { once } from 'node:events';
     import { connect } from 'node:net';
     export default { name: 'echo', operations: ['get', 'put'], open(_, { endpoints: [{ host, port }] }) {
@@ -148,17 +166,53 @@ describe.skipIf(
 });
 
 describe("V8's profiler", () => {
-  const server = ['--store', 'node server.cjs {port}', ...echo];
+  const firstThree = ({ functions }: Profile): string[] => functions.slice(0, 3).map(({ name }) => name);
   const namesOf = ({ functions }: Profile): string[] =>
     functions.map(({ name }) => name).filter((name) => !name.startsWith('('));
 
-  test('finds the planted function in a Node.js server', async () => {
-    expect(namesOf(await profileOf(...server, '--profile'))[0]).toBe('planted (server.cjs)');
+  test('finds the planted function of a TypeScript store, with any TMPDIR', async () => {
+    const TMPDIR = join(folder, 'a "long" name '.repeat(9));
+    mkdirSync(TMPDIR, { mode: 0o755 });
+    chmodSync(folder, 0o711);
+    const store = `node -r ${createRequire(import.meta.url).resolve('tsx/cjs')} server.ts {port}`;
+    const run = ['bench', 'run', '--store', store, ...echo, ...load, '--profile', '--no-charts'];
+    const { code, stdout, stderr } = await startRkv(run, folder, { TMPDIR }).ended;
+    expect(code, stderr).toBe(0);
+    const { profile } = JSON.parse(stdout);
+    expect(firstThree(profile)).toContain('planted (server.ts:3)');
+    expect(profile.notes).toEqual([]);
+    expect(readdirSync(TMPDIR).filter((name) => name.startsWith('rkv-'))).toEqual([]);
+  });
+
+  test('follows a process and a worker thread that start during the measurement', async () => {
+    const profile = await profileOf(
+      '--store',
+      'node late.cjs {port}',
+      ...echo,
+      '--workers',
+      '1',
+      '--profile',
+    );
+    expect(firstThree(profile)).toContain('planted (late.cjs:2)');
+    expect(profile.notes).toEqual([]);
+  });
+
+  test.skipIf(process.platform !== 'linux')('says how much time it cannot see', async () => {
+    const profile = await profileOf(
+      '--store',
+      'node late.cjs {port} hidden',
+      ...echo,
+      '--workers',
+      '1',
+      '--profile',
+    );
+    expect(profile.functions[0]?.name).toBe('(not sampled)');
+    expect(profile.notes).toEqual([expect.stringMatching(/\d+%.*must inherit NODE_OPTIONS/)]);
   });
 
   test('finds it in an in-process store, where V8 would inline it', async () => {
     expect(namesOf(await profileOf('--driver', './slow.mjs', '--warm-up', '500ms', '--profile'))[0]).toBe(
-      'planted (slow.mjs)',
+      'planted (slow.mjs:1)',
     );
   });
 

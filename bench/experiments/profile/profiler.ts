@@ -106,9 +106,10 @@ export class Profiler implements RunProfiler {
 
   watching(run: BenchPlan, host: LoadHost): LoadHost {
     if (this.failure !== undefined) return host;
-    const { warmUpMs, durationMs } = run;
+    const { warmUpMs, durationMs, coolDownMs } = run;
     const profiling = {
-      phaseMs: { from: warmUpMs, to: warmUpMs + durationMs },
+      // Without a cool-down, the operations that finish after the duration are measured too.
+      phaseMs: { from: warmUpMs, to: coolDownMs > 0 ? warmUpMs + durationMs : Number.POSITIVE_INFINITY },
       periodUs: this.subject === 'driver' ? periodUsOf(run) : undefined,
     };
     let opened = 0;
