@@ -61,6 +61,7 @@ test("rkv's functions come after the user's, and its switching between the sides
   const side = simulation();
   const times = (factor: number) => ({
     '(switching sides) [rkv]': 900 * factor,
+    '(profiler)': 800 * factor,
     'work [rkv]': 700 * factor,
     'work [rkv];hrtime [node]': 500 * factor,
     'work [rkv];run;get [cache]': 100 * factor,

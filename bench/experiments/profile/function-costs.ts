@@ -3,9 +3,12 @@ import type { ProfiledFunction } from '../../../results/profile.js';
 import { addTime, attribute, libraryOf, type Stacks, sumOf, totalNs } from '../../../results/stacks.js';
 import { eventLoop, rkvLibrary, switchingSides } from '../../load/v8-stacks.js';
 import { mean, meanInterval } from '../../statistics/significance.js';
+import { profilerThreads } from './node-threads.js';
 
 /** Functions with a smaller share of the time have too few samples, and testing them would widen every interval. */
 const shareMin = 0.003;
+/** These costs grow with the time that an operation takes, so they would always seem to explain a slower side. */
+const overheads = [switchingSides, profilerThreads];
 
 /** Returns the functions with the most time first. */
 export function costliestFunctions(stacks: Stacks): ProfiledFunction[] {
@@ -28,7 +31,7 @@ export function changedFunctions(
 ): ProfiledFunction[] {
   // The choice of functions ignores the sides, so it does not bias the test.
   const all = sumOf([...baseline, ...candidate]);
-  const tested = costliestFunctions(all).filter(({ name }) => name !== switchingSides);
+  const tested = costliestFunctions(all).filter(({ name }) => !overheads.includes(name));
   const [before, after] = [baseline.map(selfTimes), candidate.map(selfTimes)];
   const callers = callersIn(sumOf([...candidate, sumOf(baseline, -1)], 1 / baseline.length));
   const estimate = ({ name }: ProfiledFunction, level: number) => {

@@ -10,7 +10,13 @@ import { processTree, readProc } from '../../stores/process-tree.js';
 import { otherThreads } from './account-for-time.js';
 import type { HookFolder, HookStage } from './hook-folder.js';
 import type { ThreadSamples } from './node-hook.js';
-import { type NodeThread, type NodeThreads, readNodeThreads, threadsBetween } from './node-threads.js';
+import {
+  type NodeThread,
+  type NodeThreads,
+  profilerThreads,
+  readNodeThreads,
+  threadsBetween,
+} from './node-threads.js';
 import type { Recorder, Recording } from './recorder.js';
 
 export interface StoreProcesses {
@@ -26,7 +32,7 @@ const lookEveryMs = 10;
 const threadFrames: Record<NodeThread['kind'], string | undefined> = {
   main: undefined,
   v8: '(compiler and GC threads)',
-  profiler: '(profiler)',
+  profiler: profilerThreads,
   other: otherThreads,
 };
 

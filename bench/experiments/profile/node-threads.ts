@@ -9,6 +9,9 @@ export interface NodeThread {
   readonly cpuNs: number;
 }
 
+/** The frame for the time of the threads from which V8 takes its samples. */
+export const profilerThreads = '(profiler)';
+
 /** Maps the ID of a thread to its description. */
 export type NodeThreads = ReadonlyMap<number, NodeThread>;
 
@@ -24,7 +27,7 @@ export function readNodeThreads(pids: readonly number[]): NodeThreads {
       if (names.get(id)?.startsWith('v8:Prof')) return 'profiler';
       return rank <= v8ThreadCount || names.get(id)?.includes('V8Worker') ? 'v8' : 'other';
     };
-    // The listing of a folder is sorted as text, but IDs grow in the order in which the threads start.
+    // IDs grow in the order in which the threads start, and wrap around at the system's limit.
     const times = [...threadTimes(pid)].sort(([a], [b]) => Number(a < pid) - Number(b < pid) || a - b);
     for (const [rank, [id, cpuUs]] of times.entries())
       threads.set(id, { pid, kind: kindOf(id, rank), cpuNs: cpuUs * 1000 });
