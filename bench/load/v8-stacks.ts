@@ -28,8 +28,6 @@ export const switchingSides = frameOf('(switching sides)', { library: rkvLibrary
 /** Passing the baton wakes the next thread, which may take the core, so both of its functions mostly wait. */
 const waitingFile = /^bench\/load\/paired\/baton\./;
 const switchingFile = /^(?:bench\/load\/paired\/|platform\/affinity\.)/;
-/** `frameOf` would cut the line number off a longer path. */
-const pathLengthMax = 180;
 
 /**
  * V8 samples by the wall clock, so on a busy machine its times include waiting for a core. They are therefore limited
@@ -84,6 +82,6 @@ function workingStacks(
 function v8Frame(functionName: string, place: SourcePlace | undefined, library: string | undefined): string {
   const name = functionName || '(anonymous)';
   if (place === undefined) return frameOf(name, name.startsWith('(') ? {} : { library: 'node' });
-  const file = `${place.path.slice(-pathLengthMax)}:${place.line}:${place.column}`;
+  const file = `${place.path}:${place.line}:${place.column}`;
   return frameOf(name, library === undefined ? { file } : { file, library });
 }

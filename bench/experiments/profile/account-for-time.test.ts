@@ -4,7 +4,7 @@ import { accountingNotes, withMissingTime } from './account-for-time.js';
 
 function side(label: string, ...pairs: Record<string, number>[]) {
   const recordings = pairs.map((times) => ({
-    stacks: withMissingTime(new Map(Object.entries(times)), 100),
+    stacks: withMissingTime(new Map(Object.entries(times)), 100, 'v8'),
     notes: [],
     gapAdvice: 'Feed it.',
   }));
@@ -13,8 +13,14 @@ function side(label: string, ...pairs: Record<string, number>[]) {
 
 test('the time that a profiler missed is added, unless the measured time is unknown', () => {
   const stacks = new Map([['get', 30]]);
-  expect(totalNs(withMissingTime(stacks, 100))).toBe(100);
-  expect(totalNs(withMissingTime(stacks, undefined))).toBe(30);
+  expect(totalNs(withMissingTime(stacks, 100, 'v8'))).toBe(100);
+  expect(totalNs(withMissingTime(stacks, undefined, 'v8'))).toBe(30);
+});
+
+test("a gap within perf's usual error is spread over the functions, and a larger one is shown", () => {
+  const accounted = (ns: number) => Object.fromEntries(withMissingTime(new Map([['get', ns]]), 100, 'perf'));
+  expect(accounted(80)).toEqual({ get: 100 });
+  expect(accounted(70)).toEqual({ get: 70, '(not sampled)': 30 });
 });
 
 test.each([

@@ -10,8 +10,14 @@ const notSampled = '(not sampled)';
 const program = '(program)';
 const namelessKinds = [notSampled, otherThreads, program, noSymbol];
 
-/** A smaller gap is ignored, because the profiler and the scheduler are read at slightly different moments. */
-const gapShareMin = 0.05;
+/**
+ * A profiler's total can be off by this share although it sees all of the store. perf's clock stops while the kernel
+ * switches threads, which costs a lightly loaded store up to a fifth of its time. V8's times are already the scheduler's.
+ */
+const errorShares = { perf: 0.25, v8: 0.05 };
+
+export type ProfilerKind = keyof typeof errorShares;
+
 /** A profile gets a note if at least this share of its time has no name. */
 const notedShare = 0.2;
 /** A healthy Node.js server can spend up to this share of its time in the native code that reads and parses its requests. */
@@ -19,11 +25,15 @@ const usualProgramShare = 0.45;
 
 const perfAdvice = 'To profile native code with perf, start the store with "env -u NODE_OPTIONS".';
 
-/** Adds the measured CPU time that the profiler missed as a frame of its own, so that every total and graph shows it. */
-export function withMissingTime(stacks: Stacks, measuredNs: number | undefined): Stacks {
-  const gapNs = (measuredNs ?? 0) - totalNs(stacks);
-  if (stacks.size === 0 || !(gapNs > gapShareMin * (measuredNs ?? 0))) return stacks;
-  return sumOf([stacks, new Map([[notSampled, gapNs]])]);
+/**
+ * Makes the stacks add up to the measured CPU time. The profiler's usual error is spread over all functions. A larger gap
+ * becomes a frame of its own, so that every total and graph shows it.
+ */
+export function withMissingTime(stacks: Stacks, measuredNs: number | undefined, kind: ProfilerKind): Stacks {
+  if (stacks.size === 0 || !measuredNs) return stacks;
+  const gapNs = measuredNs - totalNs(stacks);
+  if (Math.abs(gapNs) <= errorShares[kind] * measuredNs) return sumOf([stacks], measuredNs / totalNs(stacks));
+  return gapNs > 0 ? sumOf([stacks, new Map([[notSampled, gapNs]])]) : stacks;
 }
 
 interface AccountedSide {

@@ -69,6 +69,9 @@ export class Profiler implements RunProfiler {
         return void allowInlining(false);
       }
       if (!startsStore(plan)) return undefined;
+      // Node.js's permission model forbids the inspector, and older versions refuse to start with the hook.
+      if (plan.store?.launch?.args.some((arg) => /^--(experimental-)?permission$/.test(arg)))
+        return undefined;
       this.#hooks = new HookFolder();
       // The bundled cluster runs as rkv's user, and gets the option as one argument, which takes no quotes.
       if (plan.store?.launch === undefined)
@@ -134,7 +137,8 @@ export class Profiler implements RunProfiler {
           'a server of the store exited or was restarted during the run. Profile a run without such a fault',
         );
       const recording = await this.#recorder!.stop();
-      this.recording = { ...recording, stacks: withMissingTime(recording.stacks, this.#measuredNs()) };
+      const kind = this.#recorder instanceof PerfRecorder ? 'perf' : 'v8';
+      this.recording = { ...recording, stacks: withMissingTime(recording.stacks, this.#measuredNs(), kind) };
     });
   }
 
