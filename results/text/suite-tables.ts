@@ -103,7 +103,6 @@ function columnsOf(loads: readonly LoadReport[], report: SuiteReport): LoadColum
       heading: 'where the time went',
       ...ofLoad(({ name }) => report.profiles?.filter(({ load }) => load === name).map(profileSummary)[0]),
       kind: 'name',
-      isDetail: true,
       dropRank: 1,
     },
     { heading: 'note', dropRank: 2, movesBelow: true, ...ofLoad(({ reason }) => reason) },

@@ -23,7 +23,7 @@ import type { Series } from '../series/series.js';
 import { SeriesNeeds } from '../series/series-needs.js';
 import { assessSuite } from './assess-suite.js';
 import { planSuite, type SuiteLoad, type SuitePlan } from './plan-suite.js';
-import { suiteMarkdown, suiteText } from './render-suite.js';
+import { suiteParts } from './render-suite.js';
 import { repeatCommand } from './repeat-command.js';
 
 type Command = 'run' | 'compare';
@@ -87,7 +87,8 @@ async function measureAndReport(
   if (cautions.length > 0) report.cautions = cautions;
   const wish = series.isInterrupted ? undefined : profileWish(given);
   // Print first, so that a full disk cannot lose results that took long to measure.
-  if (!given.json) console.log(given.markdown ? suiteMarkdown(report) : suiteText(report));
+  const parts = (): ReturnType<typeof suiteParts> => suiteParts(report, given.markdown === true);
+  if (!given.json) console.log(parts().answer);
   try {
     await series.save(suiteFileName, report);
     if (wish !== undefined) {
@@ -100,12 +101,13 @@ async function measureAndReport(
         confidence: settings.confidence,
         deadlineMs,
       });
-      if (!given.json && loads.length > 0) console.log(`\n${profilesText(report.profiles, given)}`);
       await series.save(suiteFileName, report);
     }
   } finally {
     // The JSON is one document, so it has to wait for the profiles.
     if (given.json) console.log(JSON.stringify(report, null, 2));
+    else console.log(`\n${parts().tables}`);
+    if (!given.json && report.profiles?.length) console.log(`\n${profilesText(report.profiles, given)}`);
   }
   return { conclusion: report.conclusion, isComplete: !series.isInterrupted };
 }
