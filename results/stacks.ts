@@ -27,12 +27,18 @@ export function libraryOf(frame: string): string | undefined {
   return / \[([^[\]]+)\]$/.exec(frame)?.[1];
 }
 
+/**
+ * Names and paths may contain parentheses. An absolute path begins at the first ` (/`, and any other file name at the last
+ * ` (`. Profiles of earlier releases have files without a line.
+ */
+const places = [/^(.*?) \(((?:[A-Z]:)?\/.*:\d+)\)$/, /^(.*) \((.+:\d+)\)$/, /^(.*) \(([^()]+)\)$/];
+
 /** Splits a frame into the arguments of `frameOf`. */
 export function partsOf(frame: string): FramePlace & { readonly name: string } {
   const library = libraryOf(frame);
   const located = library === undefined ? frame : frame.slice(0, -` [${library}]`.length);
-  const file = / \(([^()]+)\)$/.exec(located)?.[1];
-  return { name: file === undefined ? located : located.slice(0, -` (${file})`.length), file, library };
+  const [, name = located, file] = places.map((place) => place.exec(located)).find(Boolean) ?? [];
+  return { name, file, library };
 }
 
 /**

@@ -80,7 +80,8 @@ export function chooseRehearsal(
   if (isOptimized && showsColdStart && hasStandIn && plan.routes === undefined) return 'stand-in';
   if (mode.kind === 'rate') return isOptimized ? 'no-op' : 'brief';
   // A closed loop has no schedule to keep, so a no-op driver serves only to measure rkv itself.
-  const isPlain = plan.isMeasured && !isPaced(plan) && !plan.verify && !plan.raw && !plan.record;
+  const isPlain =
+    plan.isMeasured && !isPaced(plan) && !(plan.verify || plan.raw || plan.record || plan.profiling);
   const isLong = plannedMs(plan) >= costed.msMin && operationsMax >= costed.operationsMin;
   return isPlain && isLong && mayBeInProcess(plan, driver) ? 'own-cost' : 'none';
 }

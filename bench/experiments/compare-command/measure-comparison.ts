@@ -18,6 +18,7 @@ import { noiseFloor } from '../compare/noise-floor.js';
 import { runsNeeded } from '../compare/test-difference.js';
 import { compareInSlices } from '../paired/compare-in-slices.js';
 import { slicedPlan } from '../paired/timetable.js';
+import { pairCounts } from '../profile/profile-budget.js';
 import { noWarmUp, type WarmUp } from '../series/choose-warm-up.js';
 import { findWarmUp, mayWarmUp, withWarmUp } from '../series/find-warm-up.js';
 import type { Series } from '../series/series.js';
@@ -45,14 +46,17 @@ export async function measureComparison(
   return { comparison: { ...comparison, cautions: [...warmUp.cautions, ...comparison.cautions] }, sides };
 }
 
-async function warmUpOf(series: Series, { sides, method, settings }: ComparisonPlan): Promise<WarmUp> {
+async function warmUpOf(
+  series: Series,
+  { sides, method, settings, isProfiled }: ComparisonPlan,
+): Promise<WarmUp> {
   if (!sides.every(mayWarmUp)) return noWarmUp;
   const planned = sides.map((side) =>
     method === 'slices' ? { ...side, plan: slicedPlan(side.plan) } : side,
   );
   const { maxTimeMs } = settings;
   if (maxTimeMs === undefined) return findWarmUp(series, planned);
-  const pairs = settings.pairs ?? pairsMin;
+  const pairs = (settings.pairs ?? pairsMin) + (isProfiled ? pairCounts.wanted : 0);
   return findWarmUp(series, planned, {
     budget: { spareMs: maxTimeMs - pairs * pairMs(planned), warmUps: pairs * sides.length },
   });

@@ -1,5 +1,6 @@
 // Resolves the command line of a measured comparison to its method, its gate and the plans of its sides. It starts nothing.
 import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { profileWish } from '../../config/profile-flags.js';
 import type { Metric } from '../../statistics/index.js';
 import { type CompareLine, type CompareSettings, readCompareLine } from '../compare/compare-line.js';
 import { chooseGate, classicMetrics, type Gate } from '../compare/comparison-gate.js';
@@ -18,6 +19,8 @@ export interface ComparisonPlan {
   /** The sides for whole runs, to which slices can fall back. */
   readonly wholeSides: readonly PlannedSide[];
   readonly noisePairs: number;
+  /** Whether profiled pairs follow the decision. */
+  readonly isProfiled: boolean;
   /** The gate if every metric can be measured. */
   readonly gate: Gate;
   gateOf(isMeasured: (metric: Metric) => boolean): Gate;
@@ -56,6 +59,7 @@ export async function planComparison(line: CompareLine): Promise<ComparisonPlan>
     reason,
     sides: isSliced ? short : wholeSides,
     wholeSides,
+    isProfiled: profileWish(line) !== undefined,
     noisePairs:
       settings.noisePairs ??
       (areFiles && !isSliced && maxTimeMs === undefined ? wholeRunDefaults.noisePairs : 0),

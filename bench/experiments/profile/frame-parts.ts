@@ -1,5 +1,5 @@
-// Takes a frame apart. The name of a function may contain parentheses, brackets and colons, and so may a path.
-import { libraryOf } from '../../../results/stacks.js';
+// Takes a frame apart, down to its line and column.
+import { partsOf } from '../../../results/stacks.js';
 
 export interface FrameParts {
   readonly frame: string;
@@ -12,15 +12,18 @@ export interface FrameParts {
   readonly column: number;
 }
 
-/** An absolute path begins at the first ` (/`, and any other file name at the last ` (`. */
-const locations = [/^(.*?) \(((?:[A-Z]:)?\/.*?):(\d+)(?::(\d+))?\)$/, /^(.*) \((.+?):(\d+)(?::(\d+))?\)$/];
-
 export function frameParts(frame: string): FrameParts {
-  const library = libraryOf(frame);
-  const located = library === undefined ? frame : frame.slice(0, -` [${library}]`.length);
-  const [, name = located, file = '', line = 0, column = 0] =
-    locations[0]!.exec(located) ?? locations[1]!.exec(located) ?? [];
-  return { frame, name, library, file, line: Number(line), column: Number(column) };
+  const { name, library, file: place } = partsOf(frame);
+  const [, file, line, column = 0] = /^(.+?):(\d+)(?::(\d+))?$/.exec(place ?? '') ?? [];
+  if (file !== undefined) return { frame, name, library, file, line: Number(line), column: Number(column) };
+  return {
+    frame,
+    name: place === undefined ? name : `${name} (${place})`,
+    library,
+    file: '',
+    line: 0,
+    column: 0,
+  };
 }
 
 export function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Map<string, Item[]> {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Stacks } from '../../../results/stacks.js';
+import { sumOf } from '../../../results/stacks.js';
 import { Xoshiro128 } from '../../statistics/random/xoshiro128.js';
 import { changedFunctions, costliestFunctions } from './function-costs.js';
 
@@ -74,4 +75,12 @@ test("rkv's functions come after the user's, and its switching between the sides
   const names = ['get [cache]', 'sort [node]', 'work [rkv]', 'hrtime [node]'];
   expect(namesOf(1, 2)).toEqual(names);
   expect(namesOf(2, 1)).toEqual(names.toReversed());
+});
+
+test('three pairs find a large change although the machine changes its speed between them', () => {
+  const others = Array.from({ length: 20 }, (_, at): [string, number] => [`f${at}`, 100]);
+  const side = (plantedNs: number[]) =>
+    [1, 1.6, 0.8].map((speed, pair) => sumOf([new Map([...others, ['planted', plantedNs[pair]!]])], speed));
+  const changed = changedFunctions({ baseline: side([0, 0, 0]), candidate: side([990, 1000, 1010]) }, 0.95);
+  expect(changed.map(({ name }) => name)).toEqual(['planted']);
 });

@@ -5,6 +5,8 @@ import { eventLoop, rkvLibrary, switchingSides } from '../../load/v8-stacks.js';
 import { mean, meanInterval } from '../../statistics/significance.js';
 import { profilerThreads } from './node-threads.js';
 
+type Sides = Record<'baseline' | 'candidate', readonly Stacks[]>;
+
 /** Functions with a smaller share of the time have too few samples, and testing them would widen every interval. */
 const shareMin = 0.003;
 /** These costs grow with the time that an operation takes, so they would always seem to explain a slower side. */
@@ -25,10 +27,8 @@ export function costliestFunctions(stacks: Stacks): ProfiledFunction[] {
  * each pair. This is the Benjamini-Hochberg procedure: the fewer functions are listed, the wider their intervals. Equal
  * sides therefore list nothing with the given confidence.
  */
-export function changedFunctions(
-  { baseline, candidate }: Record<'baseline' | 'candidate', readonly Stacks[]>,
-  confidence: number,
-): ProfiledFunction[] {
+export function changedFunctions(sides: Sides, confidence: number): ProfiledFunction[] {
+  const { baseline, candidate } = atMeanSpeed(sides);
   // The choice of functions ignores the sides, so it does not bias the test.
   const all = sumOf([...baseline, ...candidate]);
   const tested = costliestFunctions(all).filter(({ name }) => !overheads.includes(name));
@@ -48,6 +48,17 @@ export function changedFunctions(
     if (changed.length === listed.length) return ranked(changed, generatorFunctions(all));
     listed = changed;
   }
+}
+
+/**
+ * The machine's speed changes from pair to pair, and scales every change with it. Both sides of a pair are therefore
+ * multiplied by one factor, which brings the pair to the mean speed. The factor treats the sides alike, so it favours neither.
+ */
+function atMeanSpeed({ baseline, candidate }: Sides): Sides {
+  const levels = baseline.map((stacks, pair) => Math.sqrt(totalNs(stacks) * totalNs(candidate[pair]!)));
+  const scaled = (stacks: Stacks, pair: number): Stacks =>
+    sumOf([stacks], levels[pair]! > 0 ? mean(levels) / levels[pair]! : 1);
+  return { baseline: baseline.map(scaled), candidate: candidate.map(scaled) };
 }
 
 /**

@@ -65,6 +65,13 @@ export function chooseWarmUp(parts: readonly TracedPart[], rules: WarmUpRules): 
   };
 }
 
+/** The parts have no curves, because finding a warm-up would have taken the time of the measurement. */
+export function withoutTime(parts: readonly TracedPart[]): WarmUp {
+  const names = [...new Set(parts.map(({ name }) => name))].join(' and ');
+  const caution = `the result is for cold code: --max-time leaves no time to warm up ${names}; raise it, or set --warm-up`;
+  return parts.length === 0 ? noWarmUp : { ms: 0, cautions: [caution] };
+}
+
 function coldText({ name, curve }: TracedPart, warmUpMs: number): string | undefined {
   const coldUs = curve.coldUs(warmUpMs);
   if (coldUs === undefined) return undefined;

@@ -6,7 +6,7 @@ import { isPaced } from '../../load/dispatch-load.js';
 import type { PreparedRun } from '../../run/prepare-run.js';
 import { atFullSpeed } from '../../run/warm-up-servers.js';
 import { type GeneratorSpec, keysCountUp, keysMayRunOut } from '../../workload/generators/index.js';
-import { chooseWarmUp, noWarmUp, type TracedPart, type WarmUp } from './choose-warm-up.js';
+import { chooseWarmUp, noWarmUp, type TracedPart, type WarmUp, withoutTime } from './choose-warm-up.js';
 import type { Series, SeriesRun } from './series.js';
 import { measuresDriver, traceWarmUp } from './trace-warm-up.js';
 
@@ -26,8 +26,8 @@ interface WarmUpBudget {
 
 /** At a low rate, compiling goes on for minutes, so a long warm-up at that rate would gain little. */
 const warmUpMsMax = { fullSpeed: 30_000, paced: 5000 };
-/** Even without any spare time, a trace of this length shows whether the code is cold. */
-const traceMsMin = 1000;
+/** A shorter warm-up is not worth the time that it takes to find it. */
+const warmUpMsMin = 500;
 
 /** Returns true if the user has not chosen a warm-up, and a longer one would not change what the load does. */
 export function mayWarmUp({ plan, given }: Pick<PreparedRun, 'plan' | 'given'>): boolean {
@@ -59,23 +59,19 @@ export async function findWarmUp(
   const usualMs = hasPace && !isHurried ? warmUpMsMax.paced : warmUpMsMax.fullSpeed;
   // Half of the spare time stays for more runs, which a close result needs.
   const limitMs = budget ? Math.max(0, Math.min(usualMs, budget.spareMs / 2 / budget.warmUps)) : usualMs;
+  const plannedMs = isHurried ? 0 : sides[0]!.plan.warmUpMs;
+  const hasTime = limitMs >= warmUpMsMin;
   const traced: TracedPart[] = [];
   for (const side of sides) {
     const parts = await traceWarmUp(series, isHurried ? { ...side, plan: atFullSpeed(side.plan) } : side, {
-      durationMsMax: Math.max(traceMsMin, 2 * limitMs),
+      durationMsMax: hasTime ? 2 * limitMs : 0,
       // At a fixed pace, a cold driver adds the same to every side's latency, and limits no side's throughput.
-      followsDriver: !hasPace || measuresDriver(side),
+      followsDriver: measuresDriver(side) || (hasTime && !hasPace),
     });
-    const label = side.label ?? 'the store';
-    for (const { kind, curve } of parts)
-      traced.push({
-        kind,
-        curve,
-        name: kind === 'store' || measuresDriver(side) ? label : `the driver of ${label}`,
-      });
+    traced.push(...parts.map(({ kind, curve }) => ({ kind, curve, name: nameOf(side, kind) })));
   }
   if (series.signal.aborted) return noWarmUp;
-  const plannedMs = isHurried ? 0 : sides[0]!.plan.warmUpMs;
+  if (!hasTime) return withoutTime(traced);
   const { reason, ...warmUp } = chooseWarmUp(traced, {
     plannedMs,
     limitMs,
@@ -84,6 +80,11 @@ export async function findWarmUp(
   });
   if (reason !== undefined) series.note(reason);
   return warmUp;
+}
+
+function nameOf(side: SeriesRun, kind: TracedPart['kind']): string {
+  const label = side.label ?? 'the store';
+  return kind === 'store' || measuresDriver(side) ? label : `the driver of ${label}`;
 }
 
 export function withWarmUp<Run extends Pick<SeriesRun, 'plan'>>(

@@ -21,6 +21,7 @@ export interface CompiledPart {
 }
 
 export interface TraceLimits {
+  /** With 0, the parts are only identified, and their curves stay empty. */
   readonly durationMsMax: number;
   readonly followsDriver: boolean;
 }
@@ -42,7 +43,7 @@ export async function traceWarmUp(
   const instead: OtherLoad = {
     isWanted: (served, store) => {
       parts.unshift(...storePart(served, store));
-      return parts.length > 0;
+      return parts.length > 0 && durationMsMax > 0;
     },
     run: (context) => {
       series.note(`Finding the warm-up that ${side.label ?? 'the store'} needs ...`);
@@ -52,15 +53,15 @@ export async function traceWarmUp(
   // Polling would count as the driver's CPU time.
   const sleeping = { ...side, plan: withLoads(plan, () => ({ busyPoll: false })) };
   try {
-    await series.run(sleeping, { perform: (options) => runBench({ ...options, instead }) });
+    if (durationMsMax > 0 || !isKnownNative(plan))
+      await series.run(sleeping, { perform: (options) => runBench({ ...options, instead }) });
   } catch (error) {
     // The subclasses of RkvError, such as a full disk or a changed program, are not the fault of a side.
     if (Object.getPrototypeOf(error) !== RkvError.prototype) throw error;
     return [];
   }
-  return parts.filter(
-    ({ kind, curve }) => Number.isFinite(curve.finalUs) && (kind === 'driver' || startsStore(plan)),
-  );
+  const works = ({ curve }: CompiledPart): boolean => durationMsMax === 0 || Number.isFinite(curve.finalUs);
+  return parts.filter((part) => works(part) && (part.kind === 'driver' || startsStore(plan)));
 }
 
 /** Whether the side's result is about its driver, rather than about a server. */

@@ -65,9 +65,9 @@ describe.runIf(process.platform === 'linux')('the automatic warm-up', { timeout:
   });
 
   test('says that the code is cold if there is no time', async () => {
-    const sides = [...store('old', 0), ...store('new', 40), '--driver', 'http'];
-    const { stdout } = await bench(['compare', ...sides, ...twoPairs, '--max-time', '1s']);
-    expect(stdout).toMatch(/the result is for cold code: new took .*; raise --max-time/);
+    const { stdout, stderr } = await bench(['compare', ...stores, ...twoPairs, '--max-time', '1s']);
+    expect(stdout).toContain('the result is for cold code: --max-time leaves no time to warm up old and new');
+    expect(stderr).not.toContain('warm-up that');
   });
 
   test('warms up a store at full speed before a paced sweep', async () => {

@@ -22,10 +22,11 @@ interface Assessment {
   runsOf(load: SuiteLoad): SuiteLoad['sides'];
 }
 
+/** `reservedMs` is the part of --max-time that warm-ups must leave for what follows the suite. */
 export async function assessSuite(
   series: Series,
   plan: SuitePlan,
-  settings: Pick<CompareSettings, 'confidence' | 'strict' | 'maxTimeMs'>,
+  settings: Pick<CompareSettings, 'confidence' | 'strict' | 'maxTimeMs'> & { readonly reservedMs: number },
 ): Promise<Assessment> {
   const { loads, subject, skipped, tolerance, overallTolerance } = plan;
   const { confidence, maxTimeMs } = settings;
@@ -40,7 +41,10 @@ export async function assessSuite(
   const signal = AbortSignal.any([series.signal, deadline.signal]);
   const stores = new SharedStores(series, plan, signal);
   const afterTrial = (remaining: readonly SuiteLoad[]): Promise<void> =>
-    stores.findWarmUp(remaining, maxTimeMs && maxTimeMs - (performance.now() - startedMs));
+    stores.findWarmUp(
+      remaining,
+      maxTimeMs && maxTimeMs - settings.reservedMs - (performance.now() - startedMs),
+    );
   const measured = await measureSuite(
     { note: series.note, signal },
     { loads, stores, rules, hasDeadline, afterTrial },

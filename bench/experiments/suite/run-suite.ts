@@ -30,6 +30,8 @@ type Command = 'run' | 'compare';
 type Settings = Pick<CompareSettings, 'confidence' | 'tolerances' | 'strict' | 'maxTimeMs'>;
 
 const profiledMax = 3;
+/** The profile of one load takes about this long. */
+const oneProfileMs = 20_000;
 const refusedFlags =
   'pairs noisePairs chart ui verbose history dryRun tag note reportInterval coolDown'.split(' ');
 
@@ -73,8 +75,13 @@ async function measureAndReport(
   announceWrites(series, plan);
   const run = { id: basename(series.folder), name: given.name, startedAt: new Date().toISOString() };
   const commits = plan.loads[0]!.sides.map((side) => sideCommit(side.plan, side.found.reference));
+  const reservedMs = profileWish(given) === undefined ? 0 : oneProfileMs;
   const deadlineMs = performance.now() + (settings.maxTimeMs ?? Number.POSITIVE_INFINITY);
-  const { found, cautions: warmUpCautions, runsOf } = await assessSuite(series, plan, settings);
+  const {
+    found,
+    cautions: warmUpCautions,
+    runsOf,
+  } = await assessSuite(series, plan, { ...settings, reservedMs });
   const report: SuiteReport = {
     ...found,
     run,

@@ -61,8 +61,8 @@ interface LoadedData {
 
 /** A load that has larger versions gets the largest whose preload would take at most this long at the trial's speed. */
 const fillMsMax = 4000;
-/** A rough allowance for preparing one side of a visit. */
-const visitMs = 50;
+/** Rough allowances for preparing one side of a visit, and for starting its processes. */
+const overheadMs = { visit: 50, start: 500 };
 
 export class SharedStores {
   /** The product and version of each side, once it is known. */
@@ -110,14 +110,16 @@ export class SharedStores {
     const signal = this.#signal;
     const run: Series['run'] = (side, choices) =>
       this.#series.run(side, { ...choices, signal, note: () => {} });
-    const pairMs = loads
-      .flatMap(({ sides }) => sides)
-      .reduce((ms, { plan }) => ms + plannedMs(plan) + visitMs, 0);
     const restarts = new Set(
       loads.filter((load) => this.#endsProcesses(load)).map((load) => this.#dataOf(load)),
     );
-    const warmUps = pairsMin * load.sides.length * Math.max(1, restarts.size);
-    const budget = leftMs === undefined ? undefined : { spareMs: leftMs - pairsMin * pairMs, warmUps };
+    const starts = load.sides.length * Math.max(1, restarts.size);
+    const runsMs = loads
+      .flatMap(({ sides }) => sides)
+      .reduce((ms, { plan }) => ms + plannedMs(plan) + overheadMs.visit, 0);
+    const pairMs = runsMs + starts * overheadMs.start;
+    const budget =
+      leftMs === undefined ? undefined : { spareMs: leftMs - pairsMin * pairMs, warmUps: pairsMin * starts };
     this.warmUp = await findWarmUp({ run, note: this.#series.note, signal }, this.runsOf(load), {
       budget,
       keepsPace: true,
