@@ -34,14 +34,12 @@ export function profileTotals({ sides, pairs }: Profile): string {
   return `${times.join(', ')} of CPU time per operation, in ${counted(pairs, 'profiled pair')}`;
 }
 
-/** Names the two functions that gained or took the most time. */
+/** Names the function that gained or took the most time, briefly enough for a cell of a suite's table. */
 export function profileSummary({ functions }: Profile): string {
-  const nameOf = namerOf(functions);
-  return functions
-    .filter((row) => !isCheaper(row))
-    .slice(0, 2)
-    .map((row) => `${nameOf(row)} ${row.change ? signedNs(row.change.ns) : formatNs(row.ns)}`)
-    .join(', ');
+  const first = functions.find((row) => !isCheaper(row));
+  if (first === undefined) return '';
+  const name = namerOf(functions)({ ...first, caller: undefined });
+  return `${name} ${first.change ? signedNs(first.change.ns) : formatNs(first.ns)}`;
 }
 
 function functionTable({ sides, functions, confidence }: Profile): Table {

@@ -103,9 +103,10 @@ function columnsOf(loads: readonly LoadReport[], report: SuiteReport): LoadColum
       heading: 'where the time went',
       ...ofLoad(({ name }) => report.profiles?.filter(({ load }) => load === name).map(profileSummary)[0]),
       kind: 'name',
-      dropRank: 1,
+      dropRank: 3,
+      movesBelow: true,
     },
-    { heading: 'note', dropRank: 2, movesBelow: true, ...ofLoad(({ reason }) => reason) },
+    { heading: 'note', dropRank: 1, movesBelow: true, ...ofLoad(({ reason }) => reason) },
   ];
 }
 
@@ -130,7 +131,7 @@ function changeColumns(report: SuiteReport): LoadColumn[] {
       ({ label }, side): LoadColumn => ({
         heading: label,
         isNamed: true,
-        dropRank: 3,
+        dropRank: 2,
         cell: ({ metric }) => (metric ? valueText(metric, side) : ''),
       }),
     ),

@@ -111,7 +111,14 @@ async function recordPairs(
         return { ...side, plan, profiler: new Profiler(subject) };
       });
       if (isSliced) {
-        const { kind } = await measurePair({ series, sides: runs, shared, index, hasLongSlice: false });
+        const { kind } = await measurePair({
+          series,
+          sides: runs,
+          shared,
+          index,
+          hasLongSlice: false,
+          startsTogether: wasSliced === true,
+        });
         isSliced = kind === 'measured';
         if (!isSliced) continue;
       } else for (const run of index % 2 === 0 ? runs : runs.toReversed()) await series.run(run);
