@@ -44,12 +44,14 @@ export interface GuardedProcess {
 }
 
 interface GuardedFolderOptions {
+  /** The folder in which to create this one. */
+  parent?: string;
   refusesRoot?: boolean | undefined;
   stopSignal?: NodeJS.Signals | undefined;
 }
 
 export class GuardedFolder {
-  readonly path = resolve(tmpdir(), `rkv-store-${randomBytes(8).toString('hex')}`);
+  readonly path: string;
   /** Set if the programs run as another user. */
   readonly owner: { uid: number; gid: number } | undefined;
   #stopSignal: NodeJS.Signals;
@@ -66,7 +68,8 @@ export class GuardedFolder {
   #latestLogFrom = 0;
   #removed: Promise<void> | undefined;
 
-  constructor({ refusesRoot, stopSignal = 'SIGKILL' }: GuardedFolderOptions = {}) {
+  constructor({ refusesRoot, stopSignal = 'SIGKILL', parent = tmpdir() }: GuardedFolderOptions = {}) {
+    this.path = resolve(parent, `rkv-store-${randomBytes(8).toString('hex')}`);
     this.#stopSignal = stopSignal;
     this.owner = refusesRoot && process.getuid?.() === 0 ? idsOf('nobody') : undefined;
     this.#guard = spawn('/bin/sh', ['-c', guardScript, 'rkv-guard', this.path], {

@@ -44,7 +44,8 @@ export async function checkBeforeBuild(given: CompareLine): Promise<void> {
   let common: readonly ConfigurationProblem[] | undefined;
   for (const standIn of standIns(given)) {
     const problems = await problemsWith(given, standIn);
-    common = common?.filter(({ message }) => problems.some((one) => one.message === message)) ?? problems;
+    common =
+      common?.filter(({ message }) => problems.some((problem) => problem.message === message)) ?? problems;
     if (common.length === 0) return;
   }
   throw new ConfigurationError(common!);
@@ -62,8 +63,8 @@ function standIns({ store: [store] = [], driver, driverOption, config, suite }: 
     { store: `${shellWord(process.execPath)} {port}`, driver: 'redis' },
     { store: 'rkv', driver: 'rkv' },
     { store: undefined, driver: suite === 'redis' ? 'redis' : 'null' },
-  ].map((one) =>
-    builtIn === undefined ? { ...one, driverOption: undefined } : { ...one, driver: builtIn, driverOption },
+  ].map((line) =>
+    builtIn === undefined ? { ...line, driverOption: undefined } : { ...line, driver: builtIn, driverOption },
   );
 }
 

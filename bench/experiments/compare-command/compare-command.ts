@@ -89,8 +89,11 @@ const ownFlags = {
 } as const;
 
 function options(yargs: Argv): Argv {
-  const own = yargs.group(Object.keys(ownFlags), 'Comparison:').options(ownFlags).options(suiteFlags);
-  return declareFlags(own, {
+  const withOwnFlags = yargs
+    .group(Object.keys(ownFlags), 'Comparison:')
+    .options(ownFlags)
+    .options(suiteFlags);
+  return declareFlags(withOwnFlags, {
     hasSides: true,
     hidden: refusedFlags,
     help: {
@@ -100,6 +103,8 @@ function options(yargs: Argv): Argv {
         'Driver of all sides. Repeat it to compare drivers, each with a label and options: "big=./lru.ts max=1000"',
       config: 'Configuration file with the load for all sides of --store',
       duration: `How long each side is measured in each pair (default ${slicedDurationsMs.seen / 1000}s in slices, or ${slicedDurationsMs.unseen / 1000}s for remote stores, unless a file sets its own)`,
+      warmUp:
+        'Warm-up of each side in each pair (default: brief, or as long as a store or driver with a JIT compiler needs)',
       results: 'Results folder; each comparison gets a subfolder (default results)',
       charts: 'Write comparison.png and report.html next to the runs (--no-charts turns it off)',
       json: 'Print the comparison as JSON',

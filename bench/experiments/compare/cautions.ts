@@ -13,8 +13,8 @@ import { settingDifferences } from './setting-differences.js';
  * configuration files.
  */
 export function settingCautions(a: Side, b: Side, design: Design): string[] {
-  const differences = settingDifferences(a.runs, b.runs).filter((one) => !one.startsWith('random seed'));
-  const differsIn = (name: string): boolean => differences.some((one) => one.startsWith(`${name} (`));
+  const differences = settingDifferences(a.runs, b.runs).filter((text) => !text.startsWith('random seed'));
+  const differsIn = (name: string): boolean => differences.some((text) => text.startsWith(`${name} (`));
   const machines = new Set(
     [...a.runs, ...b.runs].map(({ machine }) => `${machine.cpu} (${counted(machine.cpus, 'core')})`),
   );
@@ -82,15 +82,15 @@ export function runCautions(sides: readonly Side[]): string[] {
         shared.runs.set(side, (shared.runs.get(side) ?? new Set<Results>()).add(run));
       }
   return [...reasons.values()].map(({ text, runs }) => {
-    const parts = [...runs].map(([side, own]) => runsText(side, [...own]));
+    const parts = [...runs].map(([side, affected]) => runsText(side, [...affected]));
     const isOne = runs.size === 1 && [...runs.values()][0]!.size === 1;
     return `${parts.join(' and ')} ${isOne ? 'is' : 'are'} ${text}`;
   });
 }
 
-function runsText({ label, runs }: Side, own: readonly Results[]): string {
-  if (own[0]!.run.id === label) return `run ${label}`;
-  if (own.length === 1) return `run ${own[0]!.run.id} of ${label}`;
+function runsText({ label, runs }: Side, affected: readonly Results[]): string {
+  if (affected[0]!.run.id === label) return `run ${label}`;
+  if (affected.length === 1) return `run ${affected[0]!.run.id} of ${label}`;
   const all = runs.length === 2 ? 'both' : `all ${runs.length}`;
-  return `${own.length === runs.length ? all : `${own.length} of ${runs.length}`} runs of ${label}`;
+  return `${affected.length === runs.length ? all : `${affected.length} of ${runs.length}`} runs of ${label}`;
 }

@@ -52,16 +52,11 @@ export class HookFolder {
 
 /** Falls back to /tmp if TMPDIR is private, as it is with `pam_tmpdir`. */
 function reachableFolder(): GuardedFolder {
-  const { TMPDIR } = process.env;
-  if (TMPDIR === undefined || isReachable(tmpdir()) || !isReachable('/tmp')) return new GuardedFolder();
-  process.env.TMPDIR = '/tmp';
+  if (isReachable(tmpdir()) || !isReachable('/tmp')) return new GuardedFolder();
   try {
-    return new GuardedFolder();
+    return new GuardedFolder({ parent: '/tmp' });
   } catch {
-    process.env.TMPDIR = TMPDIR;
     return new GuardedFolder();
-  } finally {
-    process.env.TMPDIR = TMPDIR;
   }
 }
 

@@ -12,7 +12,7 @@ export interface SampledStore {
 }
 
 /** A note needs this share of the profile. Every healthy profile has a few samples without a name or a caller. */
-const notedShares = { unnamed: 0.1, withoutCallers: 0.5 };
+const notedShares = { unnamed: 0.2, withoutCallers: 0.5 };
 
 /** `totalSamples` includes the kernel's time if perf was not allowed to sample it. */
 export function symbolNotes(

@@ -145,7 +145,7 @@ describe.skipIf(
 
   test.each([
     ['is missing', undefined, 'Install linux-perf'],
-    ['has no permission', 'Consider adjusting /proc/sys/kernel/perf_event_paranoid', 'at 2 or lower'],
+    ['has no permission', 'Consider adjusting /proc/sys/kernel/perf_event_paranoid', 'perf is not allowed'],
   ])('the run stands if perf %s', async (_, error, advice) => {
     const PATH = mkdtempSync(join(folder, 'path-'));
     if (error) writeFileSync(join(PATH, 'perf'), `#!/bin/sh\necho ${error} >&2; exit 255`, { mode: 0o755 });

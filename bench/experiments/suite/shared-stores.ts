@@ -164,7 +164,7 @@ export class SharedStores {
         if (!signal.aborted) throw error;
       });
     if (signal.aborted) return { kind: 'interrupted' };
-    const impossible = this.#isolate(load).find((one) => one.kind === 'impossible');
+    const impossible = this.#isolate(load).find((isolation) => isolation.kind === 'impossible');
     if (impossible !== undefined) return impossible;
     this.#data ??= this.#dataFor(load);
     const visit = await this.#measure(load, request, this.#data);
@@ -240,11 +240,11 @@ export class SharedStores {
 
   /** Shared data is always written by the same load, because the connections of a load change the speed of its preload. */
   #dataFor(visited: SuiteLoad): LoadedData {
-    const versions = this.#suite.loads.flatMap((one) => [
-      one,
-      ...(one.larger ?? []).map((larger) => ({ ...one, ...larger })),
+    const versions = this.#suite.loads.flatMap((load) => [
+      load,
+      ...(load.larger ?? []).map((larger) => ({ ...load, ...larger })),
     ]);
-    const load = versions.find((one) => this.#shares(one, visited)) ?? visited;
+    const load = versions.find((version) => this.#shares(version, visited)) ?? visited;
     const runs = this.runsOf(load);
     return {
       load,
@@ -259,8 +259,8 @@ export class SharedStores {
     return (this.#isInProcess ? undefined : load.sharedData) ?? load.sides;
   }
 
-  #shares(one: SuiteLoad, other: SuiteLoad): boolean {
-    return typeof this.#dataOf(one) === 'string' && this.#dataOf(one) === this.#dataOf(other);
+  #shares(load: SuiteLoad, other: SuiteLoad): boolean {
+    return typeof this.#dataOf(load) === 'string' && this.#dataOf(load) === this.#dataOf(other);
   }
 
   #fillMsOf(data: unknown): number {
@@ -323,7 +323,7 @@ export class SharedStores {
       threads,
     );
     if (pinning !== undefined)
-      for (const one of [this.#shared, ...(this.#ownThreads ?? [])]) one.pin(pinning.generator);
+      for (const threads of [this.#shared, ...(this.#ownThreads ?? [])]) threads.pin(pinning.generator);
   }
 
   async #stopStores(): Promise<void> {

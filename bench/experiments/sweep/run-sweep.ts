@@ -165,7 +165,7 @@ async function measureRemaining(
     const outcome = await measureTurns(turns.map((turn) => contextOf(turn, { ...options, series, sweep })));
     if (outcome.kind === 'interrupted') break;
     const rows = outcome.kind === 'measured' ? outcome.measured : [];
-    const next = rows.reduce((grown: MeasuredSweep, one, at) => withTurn(grown, turns[at]!, one), sweep);
+    const next = rows.reduce((grown: MeasuredSweep, row, at) => withTurn(grown, turns[at]!, row), sweep);
     const bias = (): string | undefined => (turns.length > 1 ? sliceBias(next, point) : undefined);
     const unsuitable = outcome.kind === 'unsuitable' ? outcome.reason : bias();
     sweep = await update(unsuitable === undefined ? next : withoutSlices(next, point, unsuitable));
