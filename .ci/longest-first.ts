@@ -20,6 +20,7 @@ const longest = [
   'server/e2e/restarts-page.e2e',
   'bench/run/verify.e2e',
   'bench/experiments/suite/decide-loads',
+  'bench/experiments/series/warm-up.e2e',
   'bench/experiments/suite/suite.e2e',
   'bench/experiments/profile/native-profile.e2e',
   'drivers/write-a-driver.e2e',

@@ -25,7 +25,7 @@ async function configurations(folder: string): Promise<[string, string]> {
   const write = async (name: string, ms: number): Promise<string> => {
     const file = join(folder, name);
     const config = { driver, operations: { get: 1 }, concurrentWorkers: 4, driverOptions: { ms } };
-    await writeFile(file, JSON.stringify({ ...config, duration: '200ms' }));
+    await writeFile(file, JSON.stringify({ ...config, duration: '200ms', warmUp: '0s' }));
     return file;
   };
   return [await write('fast.json', 2), await write('slow.json', 60)];

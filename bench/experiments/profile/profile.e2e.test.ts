@@ -72,7 +72,7 @@ const files = {
 };
 
 const folder = mkdtempSync(join(tmpdir(), 'rkv-test-'));
-const load = ['--workers', '1', '--duration', '320ms', '--no-busy-poll', '--json'];
+const load = ['--workers', '1', '--duration', '320ms', '--warm-up', '0s', '--no-busy-poll', '--json'];
 const echo = ['--driver', './driver.mjs'];
 
 beforeAll(() => {
