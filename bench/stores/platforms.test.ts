@@ -27,6 +27,20 @@ test.skipIf(spawnSync('ps').error)(
   },
 );
 
+test.skipIf(spawnSync('ps').error)('descendants are found if /proc exists but cannot be listed', async () => {
+  const shell = spawn('sh', ['-c', 'sleep 60 & echo $!; wait'], { detached: true });
+  onTestFinished(() => void process.kill(-shell.pid!, 'SIGKILL'));
+  const [child] = await once(shell.stdout, 'data');
+  vi.resetModules();
+  vi.doMock('node:fs', async (original) => ({
+    ...(await original()),
+    readdirSync: () => expect.unreachable(),
+  }));
+  onTestFinished(() => vi.doUnmock('node:fs'));
+  const sandboxed = await import('./process-tree.js');
+  expect(sandboxed.processTree(shell.pid!)).toEqual([shell.pid, Number(child)]);
+});
+
 test("Homebrew's versioned formulas are searched from the newest", () =>
   withFolder(async (prefix) => {
     for (const name of ['pg@9.6', 'pg@18', 'pgx'])

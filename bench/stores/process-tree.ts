@@ -2,8 +2,13 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
 
-/** macOS has no /proc, and some Linux kernels have no `children` files in it. */
-const hasChildrenFiles = existsSync(`/proc/${process.pid}/task/${process.pid}/children`);
+/** `readFileSync` allocates a large buffer for each file in /proc, which soon causes full garbage collections. */
+const chunk = Buffer.alloc(4096);
+
+/** macOS has no /proc, a sandbox may refuse to list it, and some Linux kernels have no `children` files in it. */
+const hasChildrenFiles =
+  ofThreads(process.pid, 'children').size > 0 &&
+  existsSync(`/proc/${process.pid}/task/${process.pid}/children`);
 
 /** Returns `pid`, followed by all of its descendants, or undefined if the system does not list processes. */
 export function processTree(pid: number, usesProc = hasChildrenFiles): number[] | undefined {
@@ -65,9 +70,6 @@ export function statOf(id: number | string): ProcessStat | undefined {
     cpu: fields[36]!,
   };
 }
-
-/** `readFileSync` allocates a large buffer for each file in /proc, which soon causes full garbage collections. */
-const chunk = Buffer.alloc(4096);
 
 /** Returns an empty string if the process has exited, or if there is no /proc. */
 export function readProc(path: string): string {
