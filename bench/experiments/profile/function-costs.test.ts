@@ -84,3 +84,10 @@ test('three pairs find a large change although the machine changes its speed bet
   const changed = changedFunctions({ baseline: side([0, 0, 0]), candidate: side([990, 1000, 1010]) }, 0.95);
   expect(changed.map(({ name }) => name)).toEqual(['planted']);
 });
+
+test('many small functions do not hide a noisy change in the largest', () => {
+  const others = Array.from({ length: 30 }, (_, at): [string, number] => [`f${at}`, 100]);
+  const side = (plantedNs: number[]) => plantedNs.map((ns) => new Map([...others, ['planted', ns]]));
+  const changed = changedFunctions({ baseline: side([0, 0, 0]), candidate: side([9e3, 14e3, 20e3]) }, 0.95);
+  expect(changed.map(({ name }) => name)).toEqual(['planted']);
+});

@@ -24,7 +24,7 @@ export function costliestFunctions(stacks: Stacks): ProfiledFunction[] {
 
 /**
  * Returns the functions whose time differs, from the largest increase to the largest saving. Each side has one entry for
- * each pair. This is the Benjamini-Hochberg procedure: the fewer functions are listed, the wider their intervals. Equal
+ * each pair. This is the weighted Benjamini-Hochberg procedure: the fewer functions are listed, the wider their intervals. Equal
  * sides therefore list nothing with the given confidence.
  */
 export function changedFunctions(sides: Sides, confidence: number): ProfiledFunction[] {
@@ -32,6 +32,7 @@ export function changedFunctions(sides: Sides, confidence: number): ProfiledFunc
   // The choice of functions ignores the sides, so it does not bias the test.
   const all = sumOf([...baseline, ...candidate]);
   const tested = costliestFunctions(all).filter(({ name }) => !overheads.includes(name));
+  const weights = weightsOf(tested);
   const [before, after] = [baseline.map(selfTimes), candidate.map(selfTimes)];
   const callers = callersIn(sumOf([...candidate, sumOf(baseline, -1)], 1 / baseline.length));
   const estimate = ({ name }: ProfiledFunction, level: number) => {
@@ -41,13 +42,29 @@ export function changedFunctions(sides: Sides, confidence: number): ProfiledFunc
     return { name, caller: mainCaller(callers.get(name), change.ns), ns: mean(times), change };
   };
   for (let listed = tested; ; ) {
-    const level = 1 - ((1 - confidence) * listed.length) / tested.length;
+    const count = listed.length;
     const changed = listed
-      .map((profiled) => estimate(profiled, level))
+      .map((profiled) =>
+        estimate(profiled, 1 - (1 - confidence) * inSteps(count * weights.get(profiled.name)!)),
+      )
       .filter(({ change }) => change.low > 0 || change.high < 0);
-    if (changed.length === listed.length) return ranked(changed, generatorFunctions(all));
+    if (changed.length === count) return ranked(changed, generatorFunctions(all));
     listed = changed;
   }
+}
+
+/**
+ * Divides the false discovery rate among the functions: half of it equally, and half by their time on both sides together.
+ * Many small functions then cannot hide a change in a function that takes most of the time.
+ */
+function weightsOf(functions: readonly ProfiledFunction[]): Map<string, number> {
+  const allNs = functions.reduce((sum, { ns }) => sum + ns, 0);
+  return new Map(functions.map(({ name, ns }) => [name, (1 / functions.length + ns / allNs) / 2]));
+}
+
+/** Rounds a share down to one of a few values, because each new quantile of Student's t is slow to compute. */
+function inSteps(share: number): number {
+  return Math.min(1, 2 ** (Math.floor(4 * Math.log2(share) + 1e-9) / 4));
 }
 
 /**
