@@ -31,13 +31,14 @@ test.skipIf(spawnSync('ps').error)('descendants are found if /proc exists but ca
   const shell = spawn('sh', ['-c', 'sleep 60 & echo $!; wait'], { detached: true });
   onTestFinished(() => void process.kill(-shell.pid!, 'SIGKILL'));
   const [child] = await once(shell.stdout, 'data');
-  vi.resetModules();
   vi.doMock('node:fs', async (original) => ({
     ...(await original()),
     readdirSync: () => expect.unreachable(),
   }));
   onTestFinished(() => vi.doUnmock('node:fs'));
-  const sandboxed = await import('./process-tree.js');
+  // The query gives the test its own instance, because other test files share this process's modules.
+  const path = './process-tree.js?sandboxed';
+  const sandboxed = await import(/* @vite-ignore */ path);
   expect(sandboxed.processTree(shell.pid!)).toEqual([shell.pid, Number(child)]);
 });
 

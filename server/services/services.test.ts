@@ -234,30 +234,34 @@ describe('a function that throws', () => {
     [1, 'merge'],
     [3, 'encode'],
     [3, 'merge'],
-  ])('blocks its transfer visibly, and loses nothing (%i replicas, %s)', (replicas, name) => {
-    const broken = new Set<string>();
-    const { cluster, call, change, settle } = start(replicas, {}, broken);
-    const keys = ['bad', ...Array.from({ length: 50 }, (_, i) => `k${i}`)];
-    for (const key of keys) call('n.add', key, 'x');
-    cluster.run(100);
-    broken.add(name);
-    change('RKV.RESIZE', '32');
-    cluster.run(8000);
-    const reason = `${name} of the service n failed for the key "bad": ${name} is broken`;
-    cluster.runUntil('the reason', () => call('RKV.TRANSFERS').includes(reason));
-    expect(
-      cluster.logs.some((log) => log.event === 'handoff-failed' && `${log.reason}`.includes(reason)),
-    ).toBe(true);
-    expect([cluster.ring.ringSize, call('n.add', 'k1', 'y'), call('n.count')]).toEqual([16, 'xy', '51']);
-    broken.clear();
-    settle();
-    expect([cluster.ring.ringSize, call('n.get', 'bad'), call('n.get', 'k1'), call('n.count')]).toEqual([
-      32,
-      'x',
-      'xy',
-      '51',
-    ]);
-  });
+  ])(
+    'blocks its transfer visibly, and loses nothing (%i replicas, %s)',
+    { tags: 'slow' },
+    (replicas, name) => {
+      const broken = new Set<string>();
+      const { cluster, call, change, settle } = start(replicas, {}, broken);
+      const keys = ['bad', ...Array.from({ length: 50 }, (_, i) => `k${i}`)];
+      for (const key of keys) call('n.add', key, 'x');
+      cluster.run(100);
+      broken.add(name);
+      change('RKV.RESIZE', '32');
+      cluster.run(8000);
+      const reason = `${name} of the service n failed for the key "bad": ${name} is broken`;
+      cluster.runUntil('the reason', () => call('RKV.TRANSFERS').includes(reason));
+      expect(
+        cluster.logs.some((log) => log.event === 'handoff-failed' && `${log.reason}`.includes(reason)),
+      ).toBe(true);
+      expect([cluster.ring.ringSize, call('n.add', 'k1', 'y'), call('n.count')]).toEqual([16, 'xy', '51']);
+      broken.clear();
+      settle();
+      expect([cluster.ring.ringSize, call('n.get', 'bad'), call('n.get', 'k1'), call('n.count')]).toEqual([
+        32,
+        'x',
+        'xy',
+        '51',
+      ]);
+    },
+  );
 
   it('loses no key in the restart that fixes it', () => {
     const broken = new Set(['encode']);
@@ -367,7 +371,7 @@ describe('a change of the ring', () => {
     expect([cluster.ring.ringSize, keys.flatMap(copiesOf)]).toEqual([16, keys.map(() => 'x')]);
   });
 
-  it('survives a graceful restart of the receiver or the sender in its middle', () => {
+  it('survives a graceful restart of the receiver or the sender in its middle', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 12; seed++) {
       const options = { nodes: 4, members: 3, seed, syncMs: () => 1, handoffLimits: { chunkBytes: 200 } };
       const { cluster, call, settle, copiesOf, states } = start(1, options);
