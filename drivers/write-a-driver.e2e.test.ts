@@ -37,7 +37,7 @@ beforeAll(() => {
   writeFileSync(join(app, 'driver.ts'), blocks('ts')[0]!);
   writeFileSync(join(app, 'driver.js'), transformSync(blocks('ts')[0]!, { loader: 'ts' }).code);
   writeFileSync(join(app, 'driver.test.ts'), blocks('ts', 'reference/driver-interface.md').at(-1)!);
-});
+}, 600_000);
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -40,7 +40,7 @@ describe('the last stage', () => {
     fs.mkdirSync(image);
     for (const [, paths] of dockerfile.matchAll(/^COPY --from=build (.*)$/gm))
       execSync(`cp -a ${paths!.replaceAll('/rkv/', `${built}/`)}`, { cwd: image });
-  });
+  }, 600_000);
 
   afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
 
